@@ -111,7 +111,7 @@ race-2:
 
 race-3:
 	$(TEST_RACE) -short -timeout 30m ./internal/env/local ./nemesis/all ./nemesis/custom ./clients ./clients/bundled \
-		./clients/systemfile ./internal/tests/usersystems ./cmd/faultline/internal/watchdog ./internal/stores/peer ./internal/stores/raft/server \
+		./clients/systemfile ./clients/clientprogram ./internal/tests/usersystems ./cmd/faultline/internal/watchdog ./internal/stores/peer ./internal/stores/raft/server \
 		./docker/pods/agent/... ./docker/pods/links ./docker/pods/disk/diskd ./docker/pods/supervisor
 
 # The packages that decide verdicts. checker/linear stands for all checkers, which have mutants of their own.

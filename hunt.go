@@ -26,7 +26,7 @@ type Hunt = hunt.Summary
 //
 // If ctx is canceled, Hunt returns what it has found so far.
 func (l Lab) Hunt(ctx context.Context, t Test, limits Hunting) (Hunt, error) {
-	t, err := job.WithLevelAsOption(l.Systems, spec.WithSomeSeed(t))
+	t, err := job.WithLevelAsOption(l.parts(), spec.WithSomeSeed(t))
 	if err != nil {
 		return Hunt{}, err
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/preflight"
@@ -23,7 +22,7 @@ const longestFailover = time.Minute
 // Preflight starts the nodes of a system file, and finds out by experiment what runs and hunts depend on. If the
 // nodes do not come up, it returns the experiments so far, and an error that says what to try.
 func (l Lab) Preflight(ctx context.Context, t Test) (rundir.Preflight, error) {
-	if !systemfile.Is(t.System) {
+	if !clients.IsSystemFile(t.System) {
 		return rundir.Preflight{}, badinput.Errorf("only a system file needs a preflight; give its path, like ./%s.yaml", t.System)
 	}
 	plan := preflight.Plan{Partitions: true, Restart: true, Reuse: true, Failover: longestFailover}

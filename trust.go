@@ -10,7 +10,6 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/storeimage"
-	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/run/job"
@@ -43,7 +42,7 @@ func (l Lab) OpenUntrusted(path string, trust Trust) (Run, error) {
 	t := &run.Test
 	on, _ := l.parts().Environment(t.On) // Replay reports an unknown one
 	ownBuild := trust.Image != "" || trust.Binary != ""
-	switch declared := systemfile.Is(t.System); {
+	switch declared := clients.IsSystemFile(t.System); {
 	case err != nil:
 	case t.Addresses != "" && trust.Addresses == "":
 		err = badinput.Errorf("%s would write to the running nodes %s; if you want that, name them with --nodes", path, t.Addresses)
@@ -99,8 +98,8 @@ func (l Lab) confirmUpgrades(path, name, confirmed string) error {
 		}
 	}
 	system, _ := l.parts().System(name)
-	if systemfile.Is(name) {
-		system, _ = systemfile.Open(name) // confirm has reported errors
+	if clients.IsSystemFile(name) {
+		system, _ = l.parts().OpenSystem(name) // confirm has reported errors
 	}
 	switch versions := job.UnlistedUpgrades(system, plan); versions {
 	case confirmed:
@@ -134,8 +133,8 @@ func (l Lab) unlisted(system, version string) bool {
 func (l Lab) confirm(path string, t *Test, given map[string]string) error {
 	var access []options.Option
 	declared, into := []options.Option{{Name: options.Config}}, "the servers"
-	if systemfile.Is(t.System) {
-		s, err := systemfile.Open(t.System)
+	if clients.IsSystemFile(t.System) {
+		s, err := l.parts().OpenSystem(t.System)
 		if err != nil {
 			return badinput.Mark(err)
 		}

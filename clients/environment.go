@@ -26,6 +26,9 @@ type Environment struct {
 	Shared bool
 	// Images is true if users can choose the container images of nodes.
 	Images bool
+	// OpenFile is set if the environment runs the systems of system files. It is systemfile.Open, which a program with
+	// other environments need not compile.
+	OpenFile func(path string, known ...System) (System, error)
 	// Build is set if the nodes can run from Setup.Binary. It returns the files of which that build consists, or
 	// why it cannot be a server of the system. It starts nothing.
 	Build func(s System, binary string) (files []string, err error)

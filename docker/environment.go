@@ -8,6 +8,7 @@ import (
 	"github.com/containerd/errdefs"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/clients/userbuild"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/docker/compose"
@@ -26,7 +27,7 @@ func TrialEnvironment() clients.Environment { return newEnvironment(0, true) }
 
 func newEnvironment(owner int, keepsLeftovers bool) clients.Environment {
 	return clients.Environment{
-		Name: "docker", Images: true, Runs: runs, Compose: withRoles, Owned: Environment, ImageIDs: imageIDs,
+		Name: "docker", OpenFile: systemfile.Open, Images: true, Runs: runs, Compose: withRoles, Owned: Environment, ImageIDs: imageIDs,
 		Build: userbuild.Files,
 		// New connects to the engine and builds missing images.
 		New: func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {

@@ -10,16 +10,17 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/evidence"
 )
 
 // outcomeOf returns the value of a successful read, or else a word for the outcome.
-func outcomeOf(f string, r reply, err error) string {
+func outcomeOf(f string, r clientprogram.Reply, err error) string {
 	switch {
-	case err == nil && (onlyReads(f) || f == "dequeue" || f == "held"):
-		return fmt.Sprint(r.value)
+	case err == nil && (clientprogram.OnlyReads(f) || f == "dequeue" || f == "held"):
+		return fmt.Sprint(r.Value)
 	case err != nil && strings.Contains(err.Error(), evidence.NotUnderstood):
 		return "unclear"
 	case err != nil && strings.Contains(err.Error(), evidence.Declined):
@@ -119,7 +120,7 @@ func TestAnswersOfServers(t *testing.T) {
 			t.Fatal(err)
 		}
 		node := cluster.Node{Ports: map[string]string{"client": server.Listener.Addr().String()}}
-		r, err := d.openHTTP(clients.Target{Node: node}).call(t.Context(), c.f, "a.b", int64(1))
+		r, err := d.openHTTP(clients.Target{Node: node}).Call(t.Context(), c.f, "a.b", int64(1))
 		if got := outcomeOf(c.f, r, err); got != c.want {
 			t.Errorf("%s {%s}, %.50s: got %.50s (%v), want %s", c.f, c.fields, c.answer, got, err, c.want)
 		}
@@ -140,50 +141,9 @@ func TestAnAnswerThatIsCutOffHasAnUnknownOutcome(t *testing.T) {
 		t.Fatal(err)
 	}
 	node := cluster.Node{Ports: map[string]string{"client": server.Listener.Addr().String()}}
-	r, err := d.openHTTP(clients.Target{Node: node}).call(t.Context(), "read", "k", nil)
+	r, err := d.openHTTP(clients.Target{Node: node}).Call(t.Context(), "read", "k", nil)
 	if got := outcomeOf("read", r, err); got != "info" {
 		t.Errorf("got %s (%v)", got, err)
-	}
-}
-
-func TestAnswersOfPrograms(t *testing.T) {
-	for _, c := range []struct{ f, fields, want string }{
-		{"cas", `"ok","value":false`, "fail"},
-		{"cas", `"ok","value":0`, "info"},
-		{"cas", `"ok","value":true`, "ok"},
-		{"acquire", `"ok","value":false`, "fail"},
-		{"write", `"ok","value":false`, "info"},
-		{"write", `"ok","error":"timeout"`, "info"},
-		{"delete", `"ok","value":false`, "ok"},
-		{"read", `"ok","value":null,"error":"timeout"`, "info"},
-		{"read", `"ok","value":null,"error":"no such key"`, "<nil>"},
-		{"read", `"fail"`, "declined"},
-		{"held", `"ok","value":1`, "true"},
-		{"contains", `"ok","value":0`, "false"},
-	} {
-		client, _ := open(t, `{"id":1,"type":`+c.fields+`}`)
-		r, err := client.call(t.Context(), c.f, "k", nil)
-		if got := outcomeOf(c.f, r, err); got != c.want {
-			t.Errorf("%s, %s: got %s (%v), want %s", c.f, c.fields, got, err, c.want)
-		}
-	}
-	for _, value := range []string{`true`, `""`, `{"a":1}`} {
-		client, _ := open(t, `{"id":1,"type":"ok","value":`+value+`}`)
-		_, err := register{client}.Read(t.Context(), "k")
-		if outcomeOf("read", reply{}, err) != "unclear" {
-			t.Errorf("a read of %s: %v", value, err)
-		}
-	}
-}
-
-func TestNamesOfServers(t *testing.T) {
-	known := map[string]string{"n1": "n1", "127.0.0.1:80": "n2"}
-	for server, want := range map[string]string{
-		"": "", "n1": "n1", "127.0.0.1:80": "n2", "http://localhost:80/k": "n2", "db://me:secret@other": "other",
-	} {
-		if got := nodeNamed(server, known); got != want {
-			t.Errorf("%q is %q, want %q", server, got, want)
-		}
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/options"
@@ -148,8 +149,8 @@ func TestANodeThatIsCutOffDoesNotHideTheLeader(t *testing.T) {
 		got := ""
 		for range 4 {
 			session, _ := s.Open(t.Context(), clients.Target{Node: nodes.Nodes()[0], Cluster: c, Timeout: time.Minute})
-			r, _ := session.(*Client).call(t.Context(), "write", "k", int64(1))
-			got += r.node + " "
+			r, _ := session.(*clientprogram.Client).Call(t.Context(), "write", "k", int64(1))
+			got += r.Node + " "
 			session.Close()
 		}
 		if got != want {
@@ -186,9 +187,9 @@ func TestHTTPFollowsRedirectsOnlyToNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 		session, _ := s.Open(t.Context(), clients.Target{Node: nodes.Nodes()[0], Cluster: nodes, Timeout: time.Minute})
-		r, err := session.(*Client).call(t.Context(), "write", "k", int64(1))
-		if session.Close(); history.TypeOf(err) != c.want || r.node != "n3" {
-			t.Errorf("the write ended at %s with %v, want %v at n3", r.node, err, c.want)
+		r, err := session.(*clientprogram.Client).Call(t.Context(), "write", "k", int64(1))
+		if session.Close(); history.TypeOf(err) != c.want || r.Node != "n3" {
+			t.Errorf("the write ended at %s with %v, want %v at n3", r.Node, err, c.want)
 		}
 	}
 	if writes.Load() != 2 || strays.Load() != 0 {

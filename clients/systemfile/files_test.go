@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/workloads/register"
@@ -147,7 +148,7 @@ client:
 	target := clients.Target{Node: node, Options: map[string]string{"token": "t"}}
 	client, _ := s.Open(t.Context(), target)
 	defer client.Close()
-	registers, _ := client.(*systemfile.Client).For("register")
+	registers, _ := client.(*clientprogram.Client).For("register")
 	_, err = registers.(register.Store).Write(t.Context(), "k", int64(7))
 	if err := errors.Join(err, s.Ready(t.Context(), target)); err != nil || !slices.Equal(seen, []string{"store t k=7", "store t none"}) {
 		t.Errorf("got %q, %v", seen, err)

@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/internal/base/placeholder"
@@ -58,7 +59,7 @@ func (a invocation) placeholder(name, field string) (string, error) {
 	switch a.f {
 	case "cas":
 		known = []string{"Key", "Old", "New"}
-	case "read", "count", "elements", "dequeue", "generate", localRead: // have no argument
+	case "read", "count", "elements", "dequeue", "generate", clientprogram.LocalRead: // have no argument
 		known = []string{"Key"}
 	}
 	if field != "" {
@@ -85,7 +86,7 @@ func unchanged(s string) string { return s }
 func (r *reader) requests(n *yaml.Node) error {
 	r.d.client.http = map[string]request{}
 	var known []string
-	for _, f := range operations() {
+	for _, f := range clientprogram.AllOperations() {
 		if !slices.Contains(strings.Fields("acquire release load store held txn get set delete campaign proclaim resign candidates "+
 			"open transfer balances"), f) {
 			known = append(known, f)
@@ -109,7 +110,7 @@ func (r *reader) request(f string, n *yaml.Node) (q request, err error) {
 	if q.path == "" {
 		return q, r.Errorf(n, "the field \"request\" is missing; expected a method and a path, like GET /keys/{{.Key}}")
 	}
-	reads := onlyReads(f)
+	reads := clientprogram.OnlyReads(f)
 	switch safe := []string{http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodTrace}; {
 	case slices.Contains(safe, q.method) && !reads && f != "generate":
 		return q, r.Errorf(n, "%s changes data, but HTTP clients may repeat a %s; use another method", f, q.method)
@@ -156,7 +157,7 @@ func (r *reader) requestField(q *request, f, key string, v *yaml.Node) (err erro
 // meanings reads what the answers to the operation f mean.
 func (r *reader) meanings(f string, n *yaml.Node) (map[string]any, error) {
 	possible, example := map[string]any{"true": true, "false": false}, "{done: true, conflict: false}"
-	if f == "dequeue" || onlyReads(f) && f != "contains" {
+	if f == "dequeue" || clientprogram.OnlyReads(f) && f != "contains" {
 		possible, example = map[string]any{"null": nil}, `{"": null}`
 	}
 	n = strictyaml.Resolve(n)
@@ -222,7 +223,7 @@ type requester struct {
 	follow             []int // see client.follow
 }
 
-func (d *declaration) openHTTP(t clients.Target) *Client {
+func (d *declaration) openHTTP(t clients.Target) *clientprogram.Client {
 	access := clients.AccessTo(t.Cluster)
 	route := newHTTPRoute(t, d.ports[0].Name, &d.badGuesses)
 	requests := map[string]request{}
@@ -231,12 +232,11 @@ func (d *declaration) openHTTP(t clients.Target) *Client {
 	}
 	passwords := access.Passwords()
 	basicAuth := secrets.Passwords(passwords[:min(2, len(passwords))]...)
-	c := &Client{caller: &requester{requests, route, access, access.Secrets(), basicAuth, t.Options, d.client.follow}}
-	c.Operations = sortedKeys(d.client.http)
-	return c
+	caller := &requester{requests, route, access, access.Secrets(), basicAuth, t.Options, d.client.follow}
+	return clientprogram.NewClient(caller, sortedKeys(d.client.http)...)
 }
 
-// Close implements caller.
+// Close implements Caller.
 func (c *requester) Close() error {
 	for _, e := range c.route.endpoints {
 		e.http.CloseIdleConnections()
@@ -244,12 +244,12 @@ func (c *requester) Close() error {
 	return nil
 }
 
-// call implements caller. Its errors contain no credentials.
-func (c *requester) call(ctx context.Context, f, key string, value any) (reply, error) {
+// Call implements Caller. Its errors contain no credentials.
+func (c *requester) Call(ctx context.Context, f, key string, value any) (clientprogram.Reply, error) {
 	to := c.route.next(clients.IsFinal(ctx))
 	for tried := []string{to.node}; ; tried = append(tried, to.node) {
 		r, err := c.attempt(ctx, to, f, key, value)
-		r.node = to.node
+		r.Node = to.node
 		refused, again := errors.AsType[redirectError](err)
 		switch {
 		case again:
@@ -271,28 +271,28 @@ type redirectError struct {
 }
 
 // attempt sends one request.
-func (c *requester) attempt(ctx context.Context, to endpoint, f, key string, value any) (reply, error) {
+func (c *requester) attempt(ctx context.Context, to endpoint, f, key string, value any) (clientprogram.Reply, error) {
 	q := c.requests[f]
 	a := invocation{f: f, key: key, value: value, options: c.options}
 	req, err := q.fill(ctx, to.base, c.access, a.placeholder)
 	if err != nil {
-		return reply{}, history.Definite(err)
+		return clientprogram.Reply{}, history.Definite(err)
 	}
 	r, err := to.http.Do(req)
 	if err != nil {
 		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 			err = history.SessionLost(history.Definite(err)) // nothing was sent
 		}
-		return reply{}, err
+		return clientprogram.Reply{}, err
 	}
 	defer r.Body.Close()
 	if slices.Contains(c.follow, r.StatusCode) {
 		_, _ = io.Copy(io.Discard, io.LimitReader(r.Body, maxAnswer)) // keeps the connection
 		problem := fmt.Errorf("%s %s: HTTP status %s, and no other node serves it", q.method, req.URL.Path, r.Status)
-		if onlyReads(f) {
+		if clientprogram.OnlyReads(f) {
 			problem = fmt.Errorf("%s: %w", evidence.Declined, problem)
 		}
-		return reply{}, history.Definite(redirectError{problem, r.Header.Get("Location")})
+		return clientprogram.Reply{}, history.Definite(redirectError{problem, r.Header.Get("Location")})
 	}
 	c.route.answered(f, r.StatusCode)
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxAnswer+1))
@@ -302,16 +302,16 @@ func (c *requester) attempt(ctx context.Context, to endpoint, f, key string, val
 		problem := fmt.Errorf("%s %s: HTTP status %s%s", q.method, req.URL.Path, r.Status, detail(text))
 		return q.byStatus(f, r.StatusCode, problem)
 	case err != nil:
-		return reply{}, err
+		return clientprogram.Reply{}, err
 	case len(body) > maxAnswer || r.StatusCode == http.StatusPartialContent:
-		return reply{}, notUnderstood(f, "it is partial, or longer than %d bytes; use more --keys", maxAnswer)
+		return clientprogram.Reply{}, clientprogram.NotUnderstood(f, "it is partial, or longer than %d bytes; use more --keys", maxAnswer)
 	}
 	// Redact only the basic auth forms here. A short password such as "1" could also occur in a
 	// legitimate value.
 	result, err := q.byBody(a, c.basicAuth.Hide(string(body)), text)
 	mayBeCutOff := len(body) == 0 && r.ContentLength < 0 && r.TransferEncoding == nil && r.Close
 	if mayBeCutOff && err != nil && strings.Contains(err.Error(), evidence.NotUnderstood) {
-		return reply{}, fmt.Errorf("%s %s: the connection has ended before the body of the answer", q.method, req.URL.Path)
+		return clientprogram.Reply{}, fmt.Errorf("%s %s: the connection has ended before the body of the answer", q.method, req.URL.Path)
 	}
 	return result, err
 }

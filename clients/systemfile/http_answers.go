@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/internal/base/placeholder"
@@ -20,7 +21,6 @@ var (
 	saysFailure = regexp.MustCompile(`(?i)^\W*(no|not|err|error|fail\w*|conflict|mismatch|refused|rejected|` +
 		`denied|timeout|unavailable|busy|retry|absent)(\b|_)`)
 	saysMissing  = regexp.MustCompile(`(?i)(not.?found|not exist|no such|missing|empty)`)
-	missingKey   = regexp.MustCompile(`(?i)^\W*((key.?)?(not.?found|does not exist)|no such key|empty)\W*$`)
 	saysMismatch = regexp.MustCompile(`(?i)mismatch|not match|conflict|compar|precondition|expected|differ`)
 )
 
@@ -28,21 +28,21 @@ var (
 const explainIt = "say where the result is with `value`, or what it means with `means`"
 
 // byStatus returns the outcome of an answer whose status is not one of success. problem describes it.
-func (q request) byStatus(f string, status int, problem error) (reply, error) {
+func (q request) byStatus(f string, status int, problem error) (clientprogram.Reply, error) {
 	listed := slices.Contains(q.fail, status)
 	switch {
 	case slices.Contains(q.absent, status) && f == "contains":
-		return reply{hasValue: true, value: false}, nil
+		return clientprogram.Reply{HasValue: true, Value: false}, nil
 	case slices.Contains(q.absent, status):
-		return reply{hasValue: true}, nil
-	case onlyReads(f) && (listed || status < http.StatusBadRequest):
-		return reply{}, history.Definite(fmt.Errorf("%s: %w", evidence.Declined, problem))
+		return clientprogram.Reply{HasValue: true}, nil
+	case clientprogram.OnlyReads(f) && (listed || status < http.StatusBadRequest):
+		return clientprogram.Reply{}, history.Definite(fmt.Errorf("%s: %w", evidence.Declined, problem))
 	case listed:
-		return reply{}, history.Definite(problem)
-	case (onlyReads(f) || f == "dequeue") && (status == http.StatusNotFound || status == http.StatusGone):
-		return reply{}, notUnderstood(f, "list the status %d in `absent` or in `fail`: %v", status, problem)
+		return clientprogram.Reply{}, history.Definite(problem)
+	case (clientprogram.OnlyReads(f) || f == "dequeue") && (status == http.StatusNotFound || status == http.StatusGone):
+		return clientprogram.Reply{}, clientprogram.NotUnderstood(f, "list the status %d in `absent` or in `fail`: %v", status, problem)
 	}
-	return reply{}, problem
+	return clientprogram.Reply{}, problem
 }
 
 // content is what the body of an answer has at the place that the template names.
@@ -54,23 +54,23 @@ type content struct {
 }
 
 // byBody returns the outcome of an answer with a status of success. shown is the body for errors.
-func (q request) byBody(a invocation, body, shown string) (reply, error) {
+func (q request) byBody(a invocation, body, shown string) (clientprogram.Reply, error) {
 	text, err := q.find(a, body)
 	if err != nil {
-		return reply{}, err
+		return clientprogram.Reply{}, err
 	}
 	c := q.read(text)
 	c.shown = strings.TrimSpace(shown)
-	returnsValue := onlyReads(a.f) || a.f == "dequeue"
+	returnsValue := clientprogram.OnlyReads(a.f) || a.f == "dequeue"
 	complaint := q.complaintIn(a, body)
 	switch {
 	case complaint == "", c.explained && text != "":
 	case a.f == "cas" && q.value != "" && c.value == false && saysMismatch.MatchString(complaint) && text != "":
-	case returnsValue && missingKey.MatchString(complaint) && (c.value == nil || c.value == false):
+	case returnsValue && clientprogram.MissingKey.MatchString(complaint) && (c.value == nil || c.value == false):
 	case returnsValue && saysMissing.MatchString(complaint):
-		return reply{}, notUnderstood(a.f, "%.80q; %s", c.shown, explainIt)
+		return clientprogram.Reply{}, clientprogram.NotUnderstood(a.f, "%.80q; %s", c.shown, explainIt)
 	default:
-		return reply{}, fmt.Errorf("%s: the answer has an error: %.200s", a.f, c.shown)
+		return clientprogram.Reply{}, fmt.Errorf("%s: the answer has an error: %.200s", a.f, c.shown)
 	}
 	switch {
 	case a.f == "contains":
@@ -80,7 +80,7 @@ func (q request) byBody(a invocation, body, shown string) (reply, error) {
 	case returnsValue:
 		return c.result(a.f)
 	}
-	return reply{hasValue: text != "", value: c.value}, q.acknowledgment(a.f, c)
+	return clientprogram.Reply{HasValue: text != "", Value: c.value}, q.acknowledgment(a.f, c)
 }
 
 // find returns the part of a body that the field "value" names, or "" if there is none.
@@ -93,7 +93,7 @@ func (q request) find(a invocation, body string) (string, error) {
 		return "", err
 	}
 	if strings.TrimSpace(body) != "" && !json.Valid([]byte(body)) {
-		return "", notUnderstood(a.f, "`value: %s` needs an answer in JSON", q.value)
+		return "", clientprogram.NotUnderstood(a.f, "`value: %s` needs an answer in JSON", q.value)
 	}
 	at := json.RawMessage(body)
 	for _, name := range names {
@@ -138,47 +138,47 @@ func (q request) read(text string) content {
 	case explained:
 		return content{text: text, value: meaning, explained: true}
 	case json.Valid([]byte(text)):
-		return content{text: text, value: boolean(decode(json.RawMessage(text)))}
+		return content{text: text, value: clientprogram.Boolean(clientprogram.Decode(json.RawMessage(text)))}
 	}
-	return content{text: text, value: boolean(clients.Decode(text))}
+	return content{text: text, value: clientprogram.Boolean(clients.Decode(text))}
 }
 
 // result returns the data that a read or a dequeue has found.
-func (c content) result(f string) (reply, error) {
+func (c content) result(f string) (clientprogram.Reply, error) {
 	text, _ := c.value.(string)
 	wrapped := strings.HasPrefix(c.text, "[") && f != "elements" && !c.explained
-	if !isData(c.value) || wrapped || saysFailure.MatchString(text) || saysMissing.MatchString(text) {
-		return reply{}, notUnderstood(f, "%.80q; %s", c.shown, explainIt)
+	if !clientprogram.IsData(c.value) || wrapped || saysFailure.MatchString(text) || saysMissing.MatchString(text) {
+		return clientprogram.Reply{}, clientprogram.NotUnderstood(f, "%.80q; %s", c.shown, explainIt)
 	}
-	return reply{hasValue: true, value: c.value}, nil
+	return clientprogram.Reply{HasValue: true, Value: c.value}, nil
 }
 
 // id returns the result of the operation generate. A document may have the same error each time, so it is no id.
-func (c content) id() (reply, error) {
+func (c content) id() (clientprogram.Reply, error) {
 	text, _ := c.value.(string)
-	if !isData(c.value) || saysFailure.MatchString(text) {
-		return reply{}, notUnderstood("generate", "%.80q is no id; say where the id is with `value`", c.shown)
+	if !clientprogram.IsData(c.value) || saysFailure.MatchString(text) {
+		return clientprogram.Reply{}, clientprogram.NotUnderstood("generate", "%.80q is no id; say where the id is with `value`", c.shown)
 	}
 	raw := json.RawMessage(c.text)
 	if !json.Valid(raw) {
 		raw, _ = json.Marshal(c.text) // a string never fails
 	}
-	return reply{hasValue: true, raw: raw}, nil
+	return clientprogram.Reply{HasValue: true, Raw: raw}, nil
 }
 
 // membership returns the result of the operation contains.
-func (q request) membership(c content) (reply, error) {
+func (q request) membership(c content) (clientprogram.Reply, error) {
 	statusDecides := q.absent != nil && q.value == "" && q.means == nil
 	if !statusDecides { // otherwise, 0 may be the element's rank or score
-		c.value = truth(c.value)
+		c.value = clientprogram.Truth(c.value)
 	}
 	if _, ok := c.value.(bool); ok {
-		return reply{hasValue: true, value: c.value}, nil
+		return clientprogram.Reply{HasValue: true, Value: c.value}, nil
 	}
 	if statusDecides && !c.doubtful() && !c.void() {
-		return reply{hasValue: true, value: true}, nil
+		return clientprogram.Reply{HasValue: true, Value: true}, nil
 	}
-	return reply{}, notUnderstood("contains", "%.80q is neither true nor false; %s", c.shown, explainIt)
+	return clientprogram.Reply{}, clientprogram.NotUnderstood("contains", "%.80q is neither true nor false; %s", c.shown, explainIt)
 }
 
 // acknowledgment returns nil if the answer to a change shows that it took effect. false is a definite
@@ -239,7 +239,7 @@ func (c content) has(test func(any) bool) bool {
 				open = append(open, field)
 			}
 		default:
-			if test(boolean(v)) {
+			if test(clientprogram.Boolean(v)) {
 				return true
 			}
 		}

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 )
 
 // This file looks for errors in the bodies of answers with a status of success.
@@ -30,7 +32,7 @@ func (q request) complaintIn(a invocation, body string) string {
 	if q.value == "" || q.value == wholeAnswer {
 		at = json.RawMessage(body)
 	}
-	returnsValue := onlyReads(a.f) || a.f == "dequeue" || a.f == "contains"
+	returnsValue := clientprogram.OnlyReads(a.f) || a.f == "dequeue" || a.f == "contains"
 	foundNothing := returnsValue && slices.Contains([]string{"", "null", "false", "0", `""`, "[]"}, strings.TrimSpace(string(at)))
 	complaint := complaintAnywhere(json.RawMessage(body), foundNothing)
 	if returnsValue && saysMissing.MatchString(complaint) && !saysTrouble.MatchString(complaint) {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/clients/internal/anyserver"
 	"github.com/faultline-dev/faultline/cluster"
 )
@@ -62,7 +63,7 @@ func (r *httpRoute) next(final bool) endpoint {
 
 // answered takes the status of the last request, which was for the operation f.
 func (r *httpRoute) answered(f string, status int) {
-	if onlyReads(f) && status >= http.StatusMultipleChoices && status < http.StatusBadRequest {
+	if clientprogram.OnlyReads(f) && status >= http.StatusMultipleChoices && status < http.StatusBadRequest {
 		r.at = (r.at + 1) % len(r.endpoints)
 	}
 }

@@ -13,8 +13,10 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/workloads/register"
 )
 
 const rest = `
@@ -73,6 +75,12 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 }
 
 // TestHTTP checks the outcomes of requests.
+// swapper is a client of the workload register that has a compare-and-set.
+type swapper interface {
+	register.Store
+	CAS(ctx context.Context, key string, prev, next any) (history.Reply, error)
+}
+
 func TestHTTP(t *testing.T) {
 	server := httptest.NewServer(&handler{values: map[string]int{}})
 	defer server.Close()
@@ -86,7 +94,7 @@ func TestHTTP(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = c.Close() })
-		x, err := c.(*Client).For("register")
+		x, err := c.(*clientprogram.Client).For("register")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -157,8 +165,8 @@ func TestAnswersRevealNoPassword(t *testing.T) {
 			}
 			defer c.Close()
 			for _, f := range []string{"read", "write"} {
-				r, err := c.(*Client).call(t.Context(), f, "k", int64(1))
-				text := fmt.Sprint(r.value, err)
+				r, err := c.(*clientprogram.Client).Call(t.Context(), f, "k", int64(1))
+				text := fmt.Sprint(r.Value, err)
 				for _, secret := range []string{"correct", "dGVzdGVyOmNvcnJlY3QgaG9yc2U="} {
 					if strings.Contains(text, secret) {
 						t.Errorf("status %d, %s%s: %s", status, f, value, text)
@@ -265,9 +273,9 @@ func TestBooleansRedirectsAndOptions(t *testing.T) {
 		{"increment", `{}`, history.Info, nil},
 		{"contains", `{"done":false}`, history.OK, false},
 	} {
-		r, err := client.(*Client).call(t.Context(), c.f, c.key, int64(1))
-		if history.TypeOf(err) != c.want || err == nil && r.value != c.value {
-			t.Errorf("%s of %s: got %v, %v; want %v with %v", c.f, c.key, r.value, err, c.want, c.value)
+		r, err := client.(*clientprogram.Client).Call(t.Context(), c.f, c.key, int64(1))
+		if history.TypeOf(err) != c.want || err == nil && r.Value != c.value {
+			t.Errorf("%s of %s: got %v, %v; want %v with %v", c.f, c.key, r.Value, err, c.want, c.value)
 		}
 	}
 	_, err = Parse([]byte(strings.Replace(booleans, "{reads:", "{mode:", 1)), "x.yaml", "/")

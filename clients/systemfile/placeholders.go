@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/options"
 )
@@ -120,7 +121,7 @@ func (p place) first() string {
 func sample(ports []cluster.Port, known []options.Option) place {
 	p := place{node: "n1", nodes: []string{"n1", "n2"}, listen: map[string]string{}, options: map[string]string{}, dial: map[string]map[string]string{"n2": {}}}
 	for _, port := range ports {
-		p.listen[port.Name], p.dial["n2"][port.Name] = nowhere, nowhere
+		p.listen[port.Name], p.dial["n2"][port.Name] = clientprogram.Nowhere, clientprogram.Nowhere
 	}
 	for _, o := range known {
 		p.options[o.Name] = o.Default

@@ -2,10 +2,8 @@ package systemfile
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os/exec"
 	"strings"
@@ -28,48 +26,18 @@ func (d *declaration) isReady(ctx context.Context, t clients.Target) error {
 	case d.ready.http != "":
 		return clients.AccessTo(t.Cluster).Secrets().Error(d.isHealthy(ctx, t, addr))
 	}
-	return accepts(ctx, addr)
+	return clients.Accepts(ctx, addr)
 }
 
 // explained returns ready with errors that say if the node does not even listen.
 func (d *declaration) explained(ready func(context.Context, clients.Target) error) func(context.Context, clients.Target) error {
 	return func(ctx context.Context, t clients.Target) error {
 		err, addr := ready(ctx, t), t.Node.Ports[d.ports[0].Name]
-		if err == nil || Listens(ctx, addr) == nil {
+		if err == nil || clients.Listens(ctx, addr) == nil {
 			return err
 		}
 		return fmt.Errorf("%w: %w", clients.ErrNotListening, err)
 	}
-}
-
-// Listens returns clients.ErrNotListening if it finds that nothing accepts connections at addr.
-func Listens(ctx context.Context, addr string) error {
-	if addr == "" || accepts(ctx, addr) == nil || ctx.Err() != nil {
-		return nil //nolint:nilerr // a probe that was cut short proves nothing
-	}
-	return clients.ErrNotListening
-}
-
-// listenFor is how long a connection must stay open to prove that the node listens. If the node
-// does not listen, a relay or the container engine accepts the connection, but closes it
-// immediately.
-const listenFor = 100 * time.Millisecond
-
-// accepts returns nil if a node accepts a connection.
-func accepts(ctx context.Context, addr string) error {
-	c, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	if err := c.SetReadDeadline(time.Now().Add(listenFor)); err != nil {
-		return err
-	}
-	_, err = c.Read(make([]byte, 1))
-	if e, ok := errors.AsType[net.Error](err); err == nil || ok && e.Timeout() {
-		return nil
-	}
-	return fmt.Errorf("%s does not accept connections: %w", addr, err)
 }
 
 // isHealthy returns nil if the server responds to a request with a status below 400.

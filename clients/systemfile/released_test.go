@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/options"
 )
@@ -77,7 +77,7 @@ func TestClientProtocol(t *testing.T) {
 		},
 	} {
 		p := &scriptedProgram{answers: []string{greeting, `{"id": 1, ` + c.answer + "}"}}
-		client, err := systemfile.Connect(ctx, p, "n1", "")
+		client, err := clientprogram.Connect(ctx, p, "n1", "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -108,7 +108,7 @@ func fieldsOf(t *testing.T, line string) (fields map[string]any) {
 	return fields
 }
 
-// call calls a method. For an operation, it returns the outcome, the values and the error.
+// Call calls a method. For an operation, it returns the outcome, the values and the error.
 func call(client any, method string, args []any) string {
 	var in []reflect.Value
 	for _, a := range args {

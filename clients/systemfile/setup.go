@@ -64,7 +64,7 @@ func (d *declaration) setUp(ctx context.Context, c cluster.Cluster, o options.Va
 func (d *declaration) awaitListening(ctx context.Context, c cluster.Cluster, n cluster.Node) error {
 	port := d.ports[0].Name
 	for {
-		err := accepts(ctx, n.Ports[port])
+		err := clients.Accepts(ctx, n.Ports[port])
 		if err == nil {
 			return nil
 		}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 )
 
@@ -41,7 +42,7 @@ func TestSetup(t *testing.T) {
 		return cluster.Node{Name: name, Ports: map[string]string{"client": addr}}
 	}
 	up := fixedNodes{nodes: []cluster.Node{node("n1", l.Addr().String()), node("n2", l.Addr().String())}, state: cluster.Running}
-	deaf := []cluster.Node{up.nodes[0], node("n2", nowhere)}
+	deaf := []cluster.Node{up.nodes[0], node("n2", clientprogram.Nowhere)}
 	for name, c := range map[string]struct {
 		cluster          cluster.Cluster
 		script           string

@@ -15,25 +15,21 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/placeholder"
 	"github.com/faultline-dev/faultline/options"
 )
 
-// Is reports whether the name of a system is the path of a system file.
-func Is(name string) bool {
-	return strings.Contains(name, "/") || strings.HasSuffix(name, ".yaml") || strings.HasSuffix(name, ".yml")
-}
-
 // Beside resolves a system name that appears in the given file. Paths are relative to that file: in
 // suites/a.yaml, "db.yaml" means suites/db.yaml. Other names, such as "etcd", are returned
 // unchanged.
 func Beside(file, name string) string {
-	if !Is(name) || filepath.IsAbs(name) {
+	if !clients.IsSystemFile(name) || filepath.IsAbs(name) {
 		return name
 	}
 	path := filepath.Join(filepath.Dir(file), name)
-	if !Is(path) {
+	if !clients.IsSystemFile(path) {
 		path = "./" + path
 	}
 	return path
@@ -298,7 +294,7 @@ func (d *declaration) launch(at place, program func(string) string, mark string)
 func (d *declaration) withClient(s clients.System) clients.System {
 	if d.client.http == nil {
 		s.Drivers.Program = &clients.Program{Command: d.client.command, Dir: d.folder}
-		return NewDriver(s, Settings{}).System()
+		return clientprogram.NewDriver(s, clientprogram.Settings{}).System()
 	}
 	s.Open = func(_ context.Context, t clients.Target) (clients.Client, error) { return d.openHTTP(t), nil }
 	s.Methods = func() any { return d.openHTTP(clients.Target{}) }

@@ -2,10 +2,12 @@ package systemfile
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"regexp"
 	"strconv"
+	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -178,6 +180,15 @@ func (d *declaration) performAt(ctx context.Context, t task, c cluster.Cluster, 
 	output, err := executor.Exec(ctx, at.node, args)
 	if err != nil {
 		err = fmt.Errorf("%w: %.200s", err, output)
+	}
+	return output, err
+}
+
+// digestOf is used as clients.System.State.Digest.
+func (d *declaration) digestOf(ctx context.Context, t clients.Target) (string, error) {
+	output, err := d.perform(ctx, d.digest, cluster.Attempt{Cluster: t.Cluster, Node: t.Node, Options: t.Options})
+	if output = strings.TrimSpace(output); err == nil && output == "" {
+		err = errors.New("the command of the field \"digest\" has printed nothing")
 	}
 	return output, err
 }

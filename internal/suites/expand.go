@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/run/job"
@@ -122,7 +123,7 @@ func (p *reader) add(n *yaml.Node, e entry, cell map[string]string) error {
 		}
 	}
 	var err error
-	if c.Test, err = job.WithLevelAsOption(nil, c.Test); err != nil {
+	if c.Test, err = job.WithLevelAsOption(filesOnly(), c.Test); err != nil {
 		return p.Errorf(n, "%v", err)
 	}
 	if dir := c.Test.Options[spec.ClientDir]; c.Test.Client != "" && !filepath.IsAbs(dir) {
@@ -184,4 +185,9 @@ func (p *reader) allNearby(list string) string {
 		entries = append(entries, f.String())
 	}
 	return strings.Join(entries, ",")
+}
+
+// filesOnly returns the parts that a suite knows while it is read: none but its system files.
+func filesOnly() spec.Parts {
+	return spec.Parts{Environments: []clients.Environment{{OpenFile: systemfile.Open}}}
 }

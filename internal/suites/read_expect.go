@@ -12,7 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/txn"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/options"
@@ -88,7 +88,7 @@ type unknownAnomaly struct {
 
 // warnOfUnknown warns of the unknown anomalies that a case expects, unless a program can name its own.
 func (p *reader) warnOfUnknown(e *Expect, flags map[string]string) {
-	hasProgram := flags["client"] != "" || systemfile.Is(flags["system"])
+	hasProgram := flags["client"] != "" || clients.IsSystemFile(flags["system"])
 	if workload := flags["workload"]; traits.OfWorkload(workload).ProgramJudges || workload == "" && hasProgram {
 		return
 	}

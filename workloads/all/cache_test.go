@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/workloads"
@@ -15,7 +15,7 @@ import (
 func TestAHighRateAddsOnlyGets(t *testing.T) {
 	w, err := cache.Workload().Make(workloads.Params{
 		Options: options.Values{"ttl": "400ms", "ops-per-key": "120"}, Keys: 1, Rate: 1000,
-		Opened: systemfile.Unconnected("get", "set", "delete"),
+		Opened: clientprogram.Unconnected("get", "set", "delete"),
 	})
 	if err != nil {
 		t.Fatal(err)

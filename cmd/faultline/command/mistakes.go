@@ -14,6 +14,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker/txn"
+	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -140,7 +141,7 @@ func levelMistake(t faultline.Test) error {
 	}
 	near := options.Nearest(name, names)
 	_, notIsolation := txn.ParseLevel(level) // it also knows the names of other tools
-	hasOwnOptions := systemfile.Is(t.System)
+	hasOwnOptions := clients.IsSystemFile(t.System)
 	if near == "" || strings.EqualFold(near, strings.TrimSpace(name)) || notIsolation == nil || hasOwnOptions {
 		return nil
 	}
@@ -177,7 +178,7 @@ func sizeWarnings(name, size string) []string {
 // systemWarnings returns the likely mistakes in a system file. Its errors are reported when the test
 // is resolved. disks is true if the test may have disk faults.
 func systemWarnings(name string, disks bool) []string {
-	if !systemfile.Is(name) {
+	if !clients.IsSystemFile(name) {
 		return nil
 	}
 	s, err := systemfile.Open(name)
@@ -197,7 +198,7 @@ func extraArgument(env *Env, cmd *cobra.Command, args []string) error {
 				f.Value.String()+" "+strings.Join(args, " "), func(r rune) bool { return r == ' ' || r == ',' }), ",")))
 		}
 	}
-	isSystem := slices.Contains(namesOf(env.systemEntries()), args[0]) || systemfile.Is(args[0])
+	isSystem := slices.Contains(namesOf(env.systemEntries()), args[0]) || clients.IsSystemFile(args[0])
 	if f := cmd.Flags().Lookup("system"); f != nil && !f.Changed && isSystem {
 		return exit.Usagef("unexpected argument %q; to test that system, use `%s --system %s`",
 			args[0], cmd.CommandPath(), shell.Quote(args[0]))

@@ -85,7 +85,7 @@ under partitions and kills; that needs neither Docker nor root.`,
 			if t.Options, err = parseOpts(opts); err != nil {
 				return err
 			}
-			if t, err = job.WithLevelAsOption(env.Systems, t); err != nil {
+			if t, err = job.WithLevelAsOption(spec.Parts{Systems: env.Systems, Environments: env.Environments}, t); err != nil {
 				return err
 			}
 			if err := levelMistake(t); err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/usermodel"
 	"github.com/faultline-dev/faultline/checker/usermodel/declared"
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/traits"
@@ -33,7 +33,7 @@ func (o Options) learn(ctx context.Context, folder *rundir.Folder) (_ declared.P
 	t, _ := folder.Test() // a plain history has no options
 	system := clients.System{Name: "the history", Drivers: clients.Drivers{Program: &clients.Program{Command: command}}}
 	system.Ports = []cluster.Port{{Name: "client"}}
-	driver := systemfile.NewDriver(system, systemfile.Settings{Workload: declared.Workload})
+	driver := clientprogram.NewDriver(system, clientprogram.Settings{Workload: declared.Workload})
 	program, stop, err := driver.Judge(ctx, t.Options)
 	if err != nil {
 		return program, nil, badinput.Errorf("--client: %w", err)

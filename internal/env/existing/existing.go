@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/env/addressed"
 	"github.com/faultline-dev/faultline/options"
@@ -15,6 +16,7 @@ import (
 func Environment() clients.Environment {
 	e := addressed.Environment()
 	e.Options = append(e.Options, sshOptions()...)
+	e.OpenFile = systemfile.Open
 	e.New = func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
 		c, err := addressed.New(s)
 		if err != nil || s.Access["ssh"] == "" {

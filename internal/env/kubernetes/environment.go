@@ -32,7 +32,8 @@ func Environment() clients.Environment {
 		targets.Remote = remote.Delegate
 	}
 	return clients.Environment{
-		Name: targets.Name, Targets: targets, Remote: targets.Remote, Images: true, Runs: pods.Runs, Creates: "pods in your current Kubernetes cluster",
+		OpenFile: targets.OpenFile,
+		Name:     targets.Name, Targets: targets, Remote: targets.Remote, Images: true, Runs: pods.Runs, Creates: "pods in your current Kubernetes cluster",
 		Options: []options.Option{{
 			Name: "entrypoint", Kind: options.String,
 			Doc: "entry point of your own image, if the system does not define one",

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/build"
 )
@@ -13,7 +14,7 @@ import (
 // Environment returns the environment of processes on this machine. It needs neither Docker nor root.
 func Environment() clients.Environment {
 	return clients.Environment{
-		Name: "local", Data: true,
+		Name: "local", Data: true, OpenFile: systemfile.Open,
 		Runs: func(s clients.System) error {
 			if s.Process == nil {
 				return fmt.Errorf("%s does not run as local processes", s.Name)

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/clients/gateway"
-	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/nemesis"
 )
@@ -18,7 +18,7 @@ import (
 // gateway. Several runs can use a pool one after another, so that its programs need to start only once.
 // It implements Clients.
 type Pool struct {
-	programs *systemfile.Pool            // nil for built-in clients
+	programs *clientprogram.Pool         // nil for built-in clients
 	requests atomic.Pointer[Interceptor] // of the current run, once its faults have begun
 	unique   atomic.Int64
 	running  atomic.Bool // see IsRunning
@@ -29,7 +29,7 @@ type Pool struct {
 }
 
 // NewPool returns a pool that the caller must close. driver is nil for built-in clients.
-func NewPool(driver *systemfile.Driver) *Pool {
+func NewPool(driver *clientprogram.Driver) *Pool {
 	p := &Pool{gateways: map[int]*gateway.Gateway{}, views: map[int]cluster.Cluster{}}
 	if driver != nil {
 		p.programs = driver.NewPool(true)
@@ -52,7 +52,7 @@ func (p *Pool) tap(worker int, g *gateway.Gateway) {
 }
 
 // Programs returns nil for built-in clients. p may be nil.
-func (p *Pool) Programs() *systemfile.Pool {
+func (p *Pool) Programs() *clientprogram.Pool {
 	if p == nil {
 		return nil
 	}

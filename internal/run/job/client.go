@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -105,7 +105,7 @@ func (s setting) withClient() (_ setting, err error) {
 	if !containers && network == "relay" {
 		return s, fmt.Errorf("--opt client-network=relay needs --on docker, not --on %s", s.on.Name)
 	}
-	settings := systemfile.Settings{
+	settings := clientprogram.Settings{
 		Workload: s.workload.Name, Seed: t.Seed, Timeout: s.own.Duration("timeout"), Nodes: s.serving(),
 		Containers: containers, Image: image, Network: network, Start: s.own.Duration("client-start"),
 		OfStore: t.Client == "",
@@ -113,7 +113,7 @@ func (s setting) withClient() (_ setting, err error) {
 	if s.workOpts["ttl"] != "" {
 		settings.TTL = s.workOpts.Duration("ttl")
 	}
-	s.driver = systemfile.NewDriver(s.system, settings)
+	s.driver = clientprogram.NewDriver(s.system, settings)
 	if s.others != nil {
 		s.driver = s.driver.Sharing()
 	}
@@ -210,4 +210,4 @@ func (j Job) WithPlan(text string) (_ Job, err error) {
 }
 
 // Driver returns the driver of the client program, or nil if the client is not a program.
-func (j Job) Driver() *systemfile.Driver { return j.driver }
+func (j Job) Driver() *clientprogram.Driver { return j.driver }

@@ -8,7 +8,6 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -17,13 +16,13 @@ import (
 )
 
 // WithLevelAsOption returns t with its Level moved to the option for which that field stands. Runs store only the option.
-func WithLevelAsOption(systems []clients.System, t spec.Test) (spec.Test, error) {
+func WithLevelAsOption(parts spec.Parts, t spec.Test) (spec.Test, error) {
 	if t.Level == "" {
 		return t, nil
 	}
-	system, _ := spec.Parts{Systems: systems}.System(t.System) // Resolve reports an error
-	if systemfile.Is(t.System) {
-		system, _ = systemfile.Open(t.System, systems...) // as above
+	system, _ := parts.System(t.System) // Resolve reports an error
+	if clients.IsSystemFile(t.System) {
+		system, _ = parts.OpenSystem(t.System) // as above
 	}
 	option := spec.LevelOptionOf(system)
 	if other, given := t.Options[option]; given && other != t.Level {

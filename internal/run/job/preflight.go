@@ -7,7 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history/traits/survival"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -16,7 +16,7 @@ import (
 
 // Store returns the system with the client through which experiments reach the store, and the driver of that client
 // if it is a program. The system has no File if there are no experiments.
-func (j Job) Store() (clients.System, *systemfile.Driver) {
+func (j Job) Store() (clients.System, *clientprogram.Driver) {
 	switch {
 	case j.system.File.Path == "", j.on.Simulated:
 	case j.test.Client == "":

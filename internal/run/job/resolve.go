@@ -9,7 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/run/job/swarm"
@@ -22,7 +22,7 @@ import (
 // Resolve checks a test, and makes all choices that the user has not made. It starts and writes
 // nothing. It does not choose a seed: a test without one gets the seed 0.
 func Resolve(parts spec.Parts, given spec.Test) (Job, error) {
-	given, err := WithLevelAsOption(parts.Systems, given)
+	given, err := WithLevelAsOption(parts, given)
 	if err != nil {
 		return Job{}, err
 	}
@@ -207,8 +207,8 @@ type setting struct {
 	budget  checker.Budget
 	// The options of the run itself, of the system and of the workload.
 	own, sysOpts, workOpts options.Values
-	driver                 *systemfile.Driver // nil unless the client is a program
-	ownClient              clients.System     // the system before --client has replaced its client
+	driver                 *clientprogram.Driver // nil unless the client is a program
+	ownClient              clients.System        // the system before --client has replaced its client
 }
 
 // newSetting checks the fields and options of t. environments are only for the hints in errors.

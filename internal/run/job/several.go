@@ -12,7 +12,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/run/job/swarm"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -70,7 +70,7 @@ func split(p spec.Parts, t spec.Test) (_ spec.Test, listed *several, _ error) {
 // sharing returns the workloads for which "all" stands.
 func sharing(p spec.Parts, system clients.System, t spec.Test) (names []string) {
 	if t.Client != "" { // until it has started, a program counts as having all operations
-		system = systemfile.NewDriver(system, systemfile.Settings{}).System()
+		system = clientprogram.NewDriver(system, clientprogram.Settings{}).System()
 	}
 	if system.File.Path != "" { // a queue accepts "promised" only together with the file's promise
 		t = t.Clone()

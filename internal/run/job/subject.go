@@ -9,7 +9,6 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/storeimage"
-	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/internal/base/release"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -41,10 +40,10 @@ func laterNames() []string { return []string{"valkey", "call", "upgrade", "clien
 // declare reads the file that defines the system, if t names one. It returns the parts with this
 // system, and t with the system's name instead of the path.
 func declare(p spec.Parts, t spec.Test) (_ spec.Parts, _ spec.Test, path string, _ error) {
-	if path = t.System; !systemfile.Is(path) {
+	if path = t.System; !clients.IsSystemFile(path) {
 		return p, t, "", nil
 	}
-	s, err := systemfile.Open(path, p.Systems...)
+	s, err := p.OpenSystem(path)
 	if err != nil {
 		return p, t, "", err
 	}

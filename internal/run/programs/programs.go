@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/run/probes"
@@ -30,9 +30,9 @@ const hopelessAfter = 3
 type Config struct {
 	probes.Site
 
-	Driver *systemfile.Driver
+	Driver *clientprogram.Driver
 	// Relayed is nil unless the run intercepts the requests of the programs. The group does not close it.
-	Relayed *systemfile.Pool
+	Relayed *clientprogram.Pool
 	Plan    nemesis.Plan
 	// StoreStderr gets what each worker's programs have written to standard error.
 	StoreStderr func(texts map[int]string)
@@ -50,7 +50,7 @@ type Config struct {
 
 // A Group is the client programs of one workload, and what is known about their bugs.
 type Group struct {
-	*systemfile.Pool
+	*clientprogram.Pool
 	Config
 
 	broken atomic.Bool // the workload was ended early
@@ -115,7 +115,7 @@ func (g *Group) End() (notes []string) {
 	return notes
 }
 
-func (g *Group) closePool(pool *systemfile.Pool) {
+func (g *Group) closePool(pool *clientprogram.Pool) {
 	if err := pool.Close(); err != nil {
 		g.Warn("cannot end a client program: " + err.Error())
 	}
@@ -138,7 +138,7 @@ func (g *Group) IsBroken() bool { return g.broken.Load() }
 func (g *Group) Review(op, done history.Event, err error, hasFault bool) (why string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	bug, buggy := errors.AsType[*systemfile.ProgramError](err)
+	bug, buggy := errors.AsType[*clientprogram.ProgramError](err)
 	switch {
 	case err == nil || done.Observed != nil:
 		g.worked[op.F] = true

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/run/probes"
 )
@@ -26,7 +26,7 @@ func TestWhichFaultsThePoolCutsFor(t *testing.T) {
 // newGroup returns a group without programs, in a run without probes.
 func newGroup() *Group {
 	site := probes.Site{OpTimeout: time.Second}
-	return NewGroup(Config{Site: site, Relayed: &systemfile.Pool{}, WasProbed: func(string) bool { return false }})
+	return NewGroup(Config{Site: site, Relayed: &clientprogram.Pool{}, WasProbed: func(string) bool { return false }})
 }
 
 func TestASwampedStoreIsNotTheFaultOfTheProgram(t *testing.T) {

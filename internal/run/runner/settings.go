@@ -6,7 +6,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/internal/run/probes"
 	"github.com/faultline-dev/faultline/internal/run/spec/speed"
 	"github.com/faultline-dev/faultline/internal/run/startup"
@@ -26,7 +26,7 @@ type Settings struct {
 	Speed   speed.Profile
 	Folder  *rundir.Folder
 	Prefix  string
-	Driver  *systemfile.Driver
+	Driver  *clientprogram.Driver
 	Running bool
 
 	// rundir.Test explains the fields from here to Risks.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/run/intercept"
@@ -90,7 +90,7 @@ type Workload struct {
 	// OpTimeout is the timeout of one operation; default: the option "timeout".
 	OpTimeout time.Duration
 	// Driver is set if the clients are programs. Relays and procedures start further programs with it.
-	Driver *systemfile.Driver
+	Driver *clientprogram.Driver
 	// Clients, if set, are used instead of new clients. The run does not close them.
 	Clients *intercept.Pool
 	// DeclaredRisks are those of a system file. They stay if the nodes report other settings.

@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -112,4 +113,14 @@ func Finds(of []options.Option, values map[string]string) string {
 		}
 	}
 	return ""
+}
+
+// OpenSystem reads a system file. It starts nothing.
+func (p Parts) OpenSystem(path string) (clients.System, error) {
+	for _, on := range p.Environments {
+		if on.OpenFile != nil {
+			return on.OpenFile(path, p.Systems...)
+		}
+	}
+	return clients.System{}, fmt.Errorf("%s is a system file, which no environment of this Lab runs; use all.Lab()", path)
 }

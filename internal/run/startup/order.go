@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/run/probes/health"
 	"github.com/faultline-dev/faultline/internal/run/probes/service"
@@ -91,7 +90,7 @@ func (s *Start) awaitFirst(ctx context.Context, first cluster.Node) {
 func (s *Start) awaitListening(ctx context.Context, n cluster.Node) bool {
 	ctx, cancel := s.Runtime.WithTimeout(ctx, s.UpLimit/time.Duration(len(s.Planned.Nodes)+1))
 	defer cancel()
-	for systemfile.Listens(ctx, n.Ports[s.System.Ports[0].Name]) != nil {
+	for clients.Listens(ctx, n.Ports[s.System.Ports[0].Name]) != nil {
 		if s.Health.Exited(ctx, n.Name) || s.Runtime.Sleep(ctx, health.ReadyPause) != nil {
 			return false
 		}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/run/probes"
 	"github.com/faultline-dev/faultline/internal/run/probes/health"
@@ -58,7 +58,7 @@ type Config struct {
 type Store struct {
 	// System and Driver are the client that probes the store. Driver is nil unless that is a program.
 	System clients.System
-	Driver *systemfile.Driver
+	Driver *clientprogram.Driver
 	// InOrder starts each node after the ones before it.
 	InOrder bool
 }

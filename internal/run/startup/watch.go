@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
@@ -115,7 +114,7 @@ func (sw *startWatch) look(ctx context.Context, n cluster.Node) error {
 	}
 	ctx, cancel := sw.Runtime.WithTimeout(ctx, health.TryLimit(0))
 	defer cancel()
-	return systemfile.Listens(ctx, n.Ports[sw.System.Ports[0].Name])
+	return clients.Listens(ctx, n.Ports[sw.System.Ports[0].Name])
 }
 
 // advised adds what the user can try to the reason why the nodes of a system file do not come up.

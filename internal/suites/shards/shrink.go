@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/internal/suites"
 )
@@ -42,7 +42,7 @@ func shrink(ctx context.Context, l faultline.Lab, t faultline.Test) (string, err
 	if !(spec.Parts{Environments: l.Environments}).Simulated(t.On) {
 		return "", errors.New("only simulated runs can be repeated here; use the printed command, and then `faultline shrink runs/latest`")
 	}
-	if systemfile.Is(t.System) || t.FaultFile != "" || t.Client != "" || t.Image+t.Binary+t.Config != "" || t.Addresses != "" || t.Target != "" || t.Plan != "" && !strings.HasPrefix(t.Plan, "{") {
+	if clients.IsSystemFile(t.System) || t.FaultFile != "" || t.Client != "" || t.Image+t.Binary+t.Config != "" || t.Addresses != "" || t.Target != "" || t.Plan != "" && !strings.HasPrefix(t.Plan, "{") {
 		return "", errors.New("the test reads other files; if you trust these files, repeat the test with the printed command")
 	}
 	run, err := l.Run(ctx, t)

@@ -3,37 +3,13 @@
 package bench
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/faultline-dev/faultline/docker/helper"
 	"github.com/faultline-dev/faultline/internal/tests/speed"
-)
-
-const (
-	testWithContainers = `package user
-
-import (
-	"testing"
-
-	tc "github.com/testcontainers/testcontainers-go"
-)
-
-func TestStart(t *testing.T) { tc.Run(t.Context(), "server") }
-`
-	// These calls keep the linker from dropping the runner and the hunts.
-	testWithFaults = `package user
-
-import (
-	"testing"
-
-	"github.com/faultline-dev/faultline/faultlinetc"
-	"github.com/faultline-dev/faultline/faultlinetest"
-)
-
-func TestFaults(t *testing.T) { t.Log(faultlinetc.Adopt(t).Check, faultlinetc.Hunt, faultlinetest.Linearizable) }
-`
 )
 
 // BenchmarkCompile measures how much processor time faultline adds to the first `go test` of a module that already
@@ -44,15 +20,12 @@ func BenchmarkCompile(b *testing.B) {
 		b.Fatal(err)
 	}
 	user := tree(filepath.Join(b.TempDir(), "user"))
-	for name, text := range map[string]string{
-		"first/start_test.go": testWithContainers, "second/start_test.go": testWithContainers,
-		"faults/start_test.go": testWithContainers, "faults/faults_test.go": testWithFaults,
+	for name, content := range map[string]string{
+		"first/start_test.go": "start", "second/start_test.go": "start", "faults/start_test.go": "start", "faults/faults_test.go": "faults",
 	} {
+		text, err := os.ReadFile("testdata/compile/" + content + ".go.txt")
 		path := filepath.Join(string(user), name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			b.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		if err := errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, text, 0o600)); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/clients"
 )
 
 func TestEachTestWithoutASeedGetsANewOne(t *testing.T) {
@@ -75,5 +77,15 @@ func TestLevelStandsForItsOption(t *testing.T) {
 	test.Options = map[string]string{"level": "causal"}
 	if _, err := newLab(t).Resolve(test); !errors.Is(err, faultline.ErrInput) {
 		t.Errorf("two different levels give %v", err)
+	}
+}
+
+func TestASystemFileNeedsAnEnvironmentThatRunsIt(t *testing.T) {
+	t.Parallel()
+	lab := newLab(t)
+	lab.Environments = []clients.Environment{clients.Running("a")}
+	_, err := lab.Resolve(faultline.Test{System: "./store.yaml"})
+	if !errors.Is(err, faultline.ErrInput) || !strings.Contains(err.Error(), "use all.Lab()") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -6,6 +6,11 @@ import (
 	"testing"
 )
 
+// light excludes command lines, container engines, Kubernetes and the drivers of databases.
+const light = "... -github.com/spf13/... -github.com/testcontainers/... -github.com/moby/... -k8s.io/... -go.etcd.io/... " +
+	"-github.com/redis/... -github.com/jackc/... -github.com/twmb/... -github.com/nats-io/... -github.com/apache/... " +
+	"-github.com/go-sql-driver/... -github.com/go-zookeeper/... -github.com/compose-spec/... " + ofRequests
+
 func TestTheDemoCompilesNoContainersAndNoDrivers(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-tags", "faultline_demo", "-deps", module+"/cmd/faultline").Output()
 	if err != nil {

@@ -43,44 +43,6 @@ func TestImportsPointDownwards(t *testing.T) {
 	}
 }
 
-// These are lists of patterns. "x" is a package, "x/..." includes those below it, "..." is every package, and a
-// leading "-" excludes. The last match counts.
-const (
-	// light excludes command lines, container engines, Kubernetes and the drivers of databases.
-	light = "... -github.com/spf13/... -github.com/testcontainers/... -github.com/moby/... -k8s.io/... -go.etcd.io/... " +
-		"-github.com/redis/... -github.com/jackc/... -github.com/twmb/... -github.com/nats-io/... -github.com/apache/... " +
-		"-github.com/go-sql-driver/... -github.com/go-zookeeper/... -github.com/compose-spec/... " + pgproto
-	// pgproto is the codec of PostgreSQL's messages, without the driver.
-	pgproto = "github.com/jackc/pgx/v5/pgproto3 github.com/jackc/pgx/v5/internal/pgio " +
-		"github.com/jackc/pgx/v5/internal/iobufpool "
-)
-
-// TestUsersCompileOnlyTheLibrariesThatTheyNeed checks the packages that users import.
-func TestUsersCompileOnlyTheLibrariesThatTheyNeed(t *testing.T) {
-	allowed := map[string]string{
-		"options":       "",
-		"history":       "golang.org/x/text/...",
-		"checker/auto":  "golang.org/x/... github.com/anishathalye/porcupine/...",
-		".":             light,
-		"faultlinetest": light,
-		"faultlinetc":   light + "github.com/testcontainers/... github.com/moby/...",
-	}
-	for _, p := range packages(t) {
-		libraries, isListed := allowed[p.ImportPath]
-		delete(allowed, p.ImportPath)
-		for _, dep := range p.Deps {
-			host, _, _ := strings.Cut(dep, "/")
-			_, isOurs := local(dep)
-			if isListed && !isOurs && strings.Contains(host, ".") && !matches(dep, libraries) {
-				t.Errorf("%s imports %s, directly or indirectly", p.ImportPath, dep)
-			}
-		}
-	}
-	for missing := range allowed {
-		t.Errorf("there is no package %s", missing)
-	}
-}
-
 // TestStoresShareNoCode checks that a bug in shared code cannot affect both a store and its checkers.
 func TestStoresShareNoCode(t *testing.T) {
 	for _, p := range packages(t) {
@@ -108,6 +70,8 @@ func TestTheRunnerKnowsNoCrashModel(t *testing.T) {
 	}
 }
 
+// matches takes a list of patterns. "x" is a package, "x/..." includes those below it, "..." is every package, and a
+// leading "-" excludes. The last match counts.
 func matches(pkg, patterns string) (match bool) {
 	for pattern := range strings.FieldsSeq(patterns) {
 		pattern, excluded := strings.CutPrefix(pattern, "-")

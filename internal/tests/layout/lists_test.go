@@ -14,7 +14,7 @@ func TestCataloguesAreWhole(t *testing.T) {
 	t.Chdir(root)
 	for folder, kits := range map[string][]string{
 		"workloads": {"all", "generator"},
-		"clients":   {"all", "appdata", "bundled", "conffile", "gateway", "helpers", "storeimage", "systemfile", "userbuild", "wire"},
+		"clients":   {"all", "appdata", "bundled", "clientprogram", "conffile", "gateway", "helpers", "storeimage", "systemfile", "userbuild", "wire"},
 		"nemesis":   {"all", "lineup", "planfile", "custom"},
 	} {
 		list, err := os.ReadFile(filepath.Join(folder, "all", "all.go"))

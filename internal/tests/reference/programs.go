@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history"
 )
 
@@ -17,7 +17,7 @@ import (
 // answers late or twice.
 const programs = "program"
 
-// program simulates a client program. It implements systemfile.Pipe in virtual time.
+// program simulates a client program. It implements clientprogram.Pipe in virtual time.
 type program struct {
 	client  *Client
 	asked   []byte   // the line that the program has not read yet
@@ -27,7 +27,7 @@ type program struct {
 
 // connect returns a client that uses a faulty client program.
 func (c *Client) connect(ctx context.Context) (clients.Client, error) {
-	return systemfile.Connect(ctx, &program{client: c}, c.node, "")
+	return clientprogram.Connect(ctx, &program{client: c}, c.node, "")
 }
 
 // programOperations are the operations that the client program supports.
@@ -37,7 +37,7 @@ func programOperations() []string {
 
 var errDead = errors.New("the client program has ended")
 
-// Send implements systemfile.Pipe.
+// Send implements clientprogram.Pipe.
 func (p *program) Send(_ context.Context, line []byte) error {
 	if p.dead {
 		return errDead
@@ -46,13 +46,13 @@ func (p *program) Send(_ context.Context, line []byte) error {
 	return nil
 }
 
-// Close implements systemfile.Pipe.
+// Close implements clientprogram.Pipe.
 func (p *program) Close() error {
 	p.dead = true
 	return p.client.Close()
 }
 
-// Receive implements systemfile.Pipe. The program performs the operation during this call.
+// Receive implements clientprogram.Pipe. The program performs the operation during this call.
 func (p *program) Receive(ctx context.Context) ([]byte, error) {
 	for len(p.printed) == 0 {
 		switch {

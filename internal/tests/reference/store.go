@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/env/sim"
@@ -248,7 +248,7 @@ func (s *Store) System(mode string) clients.System {
 		Ready:   ready,
 		Methods: func() any {
 			if mode == programs {
-				return systemfile.Unconnected(programOperations()...)
+				return clientprogram.Unconnected(programOperations()...)
 			}
 			return as(&Client{})
 		},

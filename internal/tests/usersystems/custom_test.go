@@ -20,7 +20,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/usermodel"
 	"github.com/faultline-dev/faultline/checker/usermodel/declared"
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/cmd/faultline/recorded"
 	"github.com/faultline-dev/faultline/history"
@@ -50,7 +50,7 @@ func ticketsProgram(tb testing.TB, seed uint64) declared.Program {
 		Ports:   []cluster.Port{{Name: "a"}},
 		Drivers: clients.Drivers{Program: &clients.Program{Command: strings.Fields(ticketsCommand(tb))}},
 	}
-	driver := systemfile.NewDriver(system, systemfile.Settings{Workload: declared.Workload, Seed: seed})
+	driver := clientprogram.NewDriver(system, clientprogram.Settings{Workload: declared.Workload, Seed: seed})
 	if err := driver.Learn(tb.Context(), nil, nil); err != nil {
 		tb.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func RunFor(ctx context.Context, t faultline.Test, c Command) (Result, error) {
 
 // systemFiles returns the system file of a test, if any, and the files to copy into its containers.
 func systemFiles(t faultline.Test) ([]string, error) {
-	if !systemfile.Is(t.System) {
+	if !clients.IsSystemFile(t.System) {
 		return nil, nil
 	}
 	files := []string{t.System}

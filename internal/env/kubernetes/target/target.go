@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/env/addressed"
 	"github.com/faultline-dev/faultline/internal/env/kubernetes/api"
@@ -26,7 +27,7 @@ import (
 // Environment returns the environment of tests with --target.
 func Environment() *clients.Environment {
 	return &clients.Environment{
-		Name: "kubernetes", Shared: true, Addressed: true,
+		Name: "kubernetes", Shared: true, Addressed: true, OpenFile: systemfile.Open,
 		Options: append(addressed.AccessOptions(), options.Option{
 			Name: "ports", Kind: options.String,
 			Doc: "client ports of the pods, like 6380/26380; default: container ports with matching names, else the system's standard ports",

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/clients/gateway"
-	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/clients/wire"
 )
 
@@ -32,5 +32,5 @@ func (g *guard) err() error {
 	}
 	err := fmt.Errorf("faultline has stopped the request %q, since it could not undo that in your container; "+
 		"send it before the hunt", *request)
-	return &systemfile.ProgramError{Err: err, Fatal: true}
+	return &clientprogram.ProgramError{Err: err, Fatal: true}
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/serial"
 	"github.com/faultline-dev/faultline/clients/appdata"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/run/intercept/gate"
@@ -166,7 +166,7 @@ const errorMax = 300
 
 func (r *run) callProgram(ctx context.Context, c serial.Call) (serial.Outcome, string) {
 	answer, err := r.ask(ctx, c)
-	violation, isViolation := errors.AsType[*systemfile.ProgramError](err)
+	violation, isViolation := errors.AsType[*clientprogram.ProgramError](err)
 	switch {
 	case isViolation && violation.Fatal:
 		r.fail(badinput.Mark(err))

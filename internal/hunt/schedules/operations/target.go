@@ -8,8 +8,8 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/appdata"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/clients/gateway"
-	"github.com/faultline-dev/faultline/clients/systemfile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/base/secrets"
@@ -99,12 +99,12 @@ func TargetOf(j job.Job, c cluster.Cluster) Target {
 
 // processes implements Instances with real programs.
 type processes struct {
-	*systemfile.Pool
+	*clientprogram.Pool
 
 	guard    guard
-	driver   *systemfile.Driver
+	driver   *clientprogram.Driver
 	server   clients.Target
-	sessions [instances]*systemfile.Client
+	sessions [instances]*clientprogram.Client
 }
 
 func (p *processes) Load(client int, mayConnect bool) { p.Pool.Load(client, p.server, mayConnect) }
@@ -116,7 +116,7 @@ func (p *processes) Start(ctx context.Context, client int) error {
 		return badinput.Errorf("cannot start instance %d of the client program: %w", client+1, err)
 	}
 	opened, err := p.Open(ctx, client, p.server)
-	p.sessions[client], _ = opened.(*systemfile.Client)
+	p.sessions[client], _ = opened.(*clientprogram.Client)
 	return err
 }
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/evidence"
 )
@@ -104,7 +104,7 @@ func whyNoService(nodes []string, attempts []*attempt) (ofClient bool, _ error) 
 // isClientBug reports whether waiting for the nodes cannot end an error. A program that crashes may only be unable
 // to connect yet.
 func isClientBug(err error) bool {
-	bug, ofProgram := errors.AsType[*systemfile.ProgramError](err)
+	bug, ofProgram := errors.AsType[*clientprogram.ProgramError](err)
 	unexplained := strings.Contains(err.Error(), evidence.NotUnderstood)
 	return ofProgram && bug.Fatal || unexplained || errors.Is(err, errLacksMethods)
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/internal/tests/fakestore"
@@ -51,7 +51,7 @@ func TestTheMostTellingError(t *testing.T) {
 	expect(t, "false a read at n2 fails: refused", why(&attempt{write: no}, &attempt{read: no}))
 	expect(t, "true a write at n1 fails: the client lacks the operation", why(&attempt{write: errLacksMethods}, &attempt{read: no}))
 	expect(t, "true", isClientBug(errors.New(evidence.NotUnderstood)))
-	expect(t, "true false", isClientBug(&systemfile.ProgramError{Err: no, Fatal: true}), isClientBug(&systemfile.ProgramError{Err: no}))
+	expect(t, "true false", isClientBug(&clientprogram.ProgramError{Err: no, Fatal: true}), isClientBug(&clientprogram.ProgramError{Err: no}))
 }
 
 func TestSilence(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/secrets"
@@ -24,7 +24,7 @@ import (
 type Config struct {
 	System clients.System
 	// Driver is nil unless the client is a program.
-	Driver *systemfile.Driver
+	Driver *clientprogram.Driver
 	// Target says how clients connect. Its Node does not matter.
 	Target   clients.Target
 	Workload string

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/clients/clientprogram"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 )
@@ -29,7 +29,7 @@ type session struct {
 	// turn is held during an operation, and protects the next fields.
 	turn         chan struct{}
 	client       clients.Client
-	program      *systemfile.Pool // nil unless a program runs
+	program      *clientprogram.Pool // nil unless a program runs
 	programSince time.Time
 	failingSince time.Time // zero after a success
 	process      history.Process
