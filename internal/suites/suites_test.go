@@ -141,7 +141,7 @@ func TestShippedSuitesAreWellFormed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	texts := map[string]string{"sample": sample}
+	texts := map[string]string{"sample": sample, "levels": "{name: a, runs: [{level: causal}, {matrix: {level: [causal]}}]}"}
 	for _, n := range Expand(Names()) {
 		s, err := Open(n)
 		if err != nil || s.Name != n || len(s.Cases) == 0 {

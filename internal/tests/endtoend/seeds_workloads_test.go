@@ -21,7 +21,7 @@ func TestSeedsChooseNewWorkloads(t *testing.T) {
 		lab := testlab.Lab()
 		lab.Workloads = append(lab.Workloads, more...)
 		for seed := range uint64(100) {
-			test, err := lab.Resolve(faultline.Test{On: "sim", Seed: seed})
+			test, err := lab.Resolve(faultline.Test{On: "sim"}.WithSeed(seed))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -220,7 +220,7 @@ func TestReproduces(t *testing.T) {
 		{System: "etcd", Nemesis: "kill:majority,pause", Concurrency: "2n", Rate: 20.5, Options: map[string]string{"reads": "serializable"}},
 		{On: "sim", Nemesis: "none", Rate: faultline.NoLimit},
 	} {
-		full, err := lab.Resolve(test)
+		full, err := lab.Resolve(test.WithSeed(test.Seed))
 		if err != nil {
 			t.Fatal(err)
 		}
