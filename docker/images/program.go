@@ -66,7 +66,12 @@ func ownBinary(ctx context.Context, j *job) (string, error) {
 	case test && j.OnlyAgents:
 		return j.cached(ctx, "agents", func(file string) error { return helper.Build(ctx, helper.Janitor, j.arch, file) })
 	case test:
-		return j.cached(ctx, "faultline", func(file string) error { return helper.Build(ctx, mainPackage, j.arch, file) })
+		path, err := j.cached(ctx, "faultline", func(file string) error { return helper.Build(ctx, mainPackage, j.arch, file) })
+		if err != nil {
+			err = fmt.Errorf("images: this run needs the whole command, which a user's module usually cannot build, so set %s: %w",
+				helper.BinaryEnv, err)
+		}
+		return path, err
 	}
 	dir := sourceFolder()
 	if err := trusted(dir); err != nil {

@@ -33,7 +33,7 @@ func Folder(tb testing.TB) string {
 	if KeepsPasses() {
 		parent = tb.ArtifactDir()
 	}
-	folder, err := os.MkdirTemp(parent, "faultline-*")
+	folder, err := os.MkdirTemp(parent, "faultline-*") //nolint:usetesting // the folder must outlive the test
 	if err != nil {
 		tb.Fatalf("faultline cannot create a folder for its reports: %v", err)
 	}

@@ -21,8 +21,8 @@ func TestTheNamesOfAHiddenNodeDoNotResolve(t *testing.T) {
 	}
 	defer func() { _ = conn.Close() }()
 	d := &directory{hidden: map[string]bool{}, hosts: []agent.Host{
-		{"db-1", netip.MustParseAddr("198.51.100.1"), []string{"db-1", "db"}, 0},
-		{"db-2", netip.MustParseAddr("198.51.100.2"), []string{"db-2", "db"}, 0},
+		{Node: "db-1", Address: netip.MustParseAddr("198.51.100.1"), Names: []string{"db-1", "db"}, Delay: 0},
+		{Node: "db-2", Address: netip.MustParseAddr("198.51.100.2"), Names: []string{"db-2", "db"}, Delay: 0},
 	}}
 	go d.serve(conn)
 	resolver := net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {

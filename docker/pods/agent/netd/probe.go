@@ -142,7 +142,7 @@ func (p *probe) send(token string, addrs []string, probes cluster.Probes) error 
 	}
 	p.wg.Go(func() {
 		agent.Paced(p.done, probes, func(seq int) {
-			b := agent.Datagram{token, seq, time.Now().UnixNano()}.Encode(probes.Size)
+			b := agent.Datagram{Token: token, Seq: seq, Sent: time.Now().UnixNano()}.Encode(probes.Size)
 			for _, dst := range to {
 				// Ignore errors: an injected fault may be dropping outgoing packets.
 				_, _ = p.conn.WriteToUDPAddrPort(b, dst)

@@ -523,7 +523,7 @@ func (l *lab) tally(y *agent.Tally, from, to, count int, every time.Duration, si
 		}
 	}()
 	agent.Paced(nil, cluster.Probes{Count: count, Every: every}, func(seq int) {
-		_, _ = out.Write(agent.Datagram{"t", seq, time.Now().UnixNano()}.Encode(size))
+		_, _ = out.Write(agent.Datagram{Token: "t", Seq: seq, Sent: time.Now().UnixNano()}.Encode(size))
 	})
 	_ = in.SetReadDeadline(time.Now().Add(longest))
 	<-done
