@@ -24,6 +24,8 @@ func (p *plan) explainAny(pt part, d *decision) {
 	d.anomalies = d2.anomalies
 }
 
+const acceptedWitness = "internal error: the search found a violation, but porcupine accepts its witness as linearizable"
+
 // explainSearch explains a violation that the search found. bad is the first operation that cannot
 // be linearized, or -1 if it is not known.
 func (p *plan) explainSearch(pt part, bad int32, d *decision) {
@@ -40,7 +42,7 @@ func (p *plan) explainSearch(pt part, bad int32, d *decision) {
 	ops, proven := p.window(v, bad, all)
 	if proven && len(ops) <= 24 && !p.confirmed(v.subview(ops), all) {
 		d.verdict = checker.Unknown
-		d.reason = "internal error: the search found a violation, but porcupine accepts its witness as linearizable"
+		d.reason = acceptedWitness
 		return
 	}
 	var a checker.Anomaly

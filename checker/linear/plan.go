@@ -232,6 +232,11 @@ func (p *plan) bySearch(pt part, why []string) decision {
 		return decision{engine: Search, reason: err.Error(), why: why}
 	}
 	defer pr.release()
+	if m, isOpaque := pr.m.(model.Opaque); isOpaque {
+		d := p.byOpaqueModel(pt, pr, m)
+		d.why = why
+		return d
+	}
 	out, by, err := p.decide(pr)
 	p.exhausted.Add(int64(out.exhausted))
 	if err != nil {

@@ -22,6 +22,14 @@ func New[S comparable](name string, initial S, step func(state S, op history.Ope
 	}}
 }
 
+// Opaque is a Machine of which a checker knows nothing but its steps. A search can then keep the states themselves, and
+// need not number them.
+type Opaque interface {
+	// First is like Machine.Init, and After is like Machine.Step.
+	First() any
+	After(state any, op Op) (next any, legal bool)
+}
+
 // custom is the Machine of a model made with New. It assigns an ID to each distinct state and
 // operation.
 type custom[S comparable] struct {
@@ -76,4 +84,15 @@ func (m *custom[S]) Step(s State, op Op) (State, bool) {
 		m.states = append(m.states, next)
 	}
 	return id, true
+}
+
+func (m *custom[S]) First() any { return m.states[0] }
+
+func (m *custom[S]) After(state any, op Op) (any, bool) {
+	before, _ := state.(S) // nil is the zero value if S is an interface
+	next, legal := m.step(before, m.ops[op.A])
+	if !legal || next == before { // this saves an allocation, and shows the search that nothing has changed
+		return state, legal
+	}
+	return next, true
 }

@@ -8,8 +8,9 @@ import (
 
 // A waiter is how a search waits.
 type waiter interface {
-	// await fills in the answers that recall has left open. Without questions, it only lets other searches go on.
-	await(missing []question, answers []step)
+	// await lets the program answer some questions, and returns the answer to the first one. Without questions, it only
+	// lets other searches go on.
+	await(missing []question) step
 	// aside calls a function that may take long, and lets other searches go on meanwhile.
 	aside(work func())
 }
@@ -26,7 +27,7 @@ type coroutine struct {
 	yield func(struct{}) bool
 }
 
-func (c *coroutine) await(missing []question, answers []step) {
+func (c *coroutine) await(missing []question) step {
 	c.questions = missing
 	c.o.submit(&c.request)
 	select {
@@ -34,7 +35,7 @@ func (c *coroutine) await(missing []question, answers []step) {
 	default: // an earlier signal is still unread
 	}
 	c.yield(struct{}{})
-	c.fill(answers)
+	return c.first()
 }
 
 func (c *coroutine) aside(work func()) {

@@ -35,19 +35,18 @@ func TestInterleavedKeysAgreeWithBruteForce(t *testing.T) {
 
 // The search of the key "hard" soon knows all its steps, and then needs 2^40 of them without waiting for the program.
 func TestAHardKeyLetsTheOthersGoOn(t *testing.T) {
-	const readers, changes = 40, 100
+	const lost, changes = 40, 100
 	var events []history.Event
 	record := func(e history.Event) {
 		e.Time = time.Duration(len(events))
 		events = append(events, e)
 	}
-	for reader := range history.Process(readers + 1) {
-		record(history.Event{Process: reader, Key: "hard", F: tickets.Last})
+	for client := range history.Process(lost) {
+		record(history.Event{Process: client + 1, Key: "hard", F: "take", Value: int64(client + 1)})
+		record(history.Event{Process: client + 1, Type: history.Info, Key: "hard", F: "take"})
 	}
-	for reader := range history.Process(readers) {
-		record(history.Event{Process: reader, Type: history.OK, Key: "hard", F: tickets.Last, Value: int64(0)})
-	}
-	record(history.Event{Process: readers, Type: history.OK, Key: "hard", F: tickets.Last, Value: int64(-1)})
+	record(history.Event{Key: "hard", F: tickets.Last})
+	record(history.Event{Type: history.OK, Key: "hard", F: tickets.Last, Value: int64(-1)})
 	for before := range int64(changes) {
 		record(history.Event{Key: "easy", F: "take", Value: int64(1)})
 		record(history.Event{Type: history.OK, Key: "easy", F: "take", Value: min(before+1, changes-1)})

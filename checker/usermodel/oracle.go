@@ -11,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/model"
+	"github.com/faultline-dev/faultline/checker/porcupine/orders"
 	"github.com/faultline-dev/faultline/checker/usermodel/declared"
 	"github.com/faultline-dev/faultline/history"
 )
@@ -25,8 +26,6 @@ const (
 	// repeatedSteps is how many steps the program must compute a second time, for at most repeatTime.
 	repeatedSteps, repeatTime = 1000, 2 * time.Second
 )
-
-var errMemory = errors.New("the memory limit was reached")
 
 // A request has the questions of one search that the program has yet to answer.
 type request struct {
@@ -104,26 +103,14 @@ func (o *oracle) operation(i int) int32 {
 	return n
 }
 
-func questionOf(s model.State, c call) question { return question{int32(s & math.MaxInt32), c.op} }
-
-// step returns what a call does in a state. After an error, no new step is legal.
-func (o *oracle) step(s model.State, c call) (next model.State, legal bool) {
-	var answer [1]step
-	if missing := o.recall([]question{questionOf(s, c)}, answer[:]); len(missing) > 0 {
-		o.await(missing, answer[:])
-	}
-	return answer[0].result()
-}
-
-// await fills in the answers that recall has left open. Further questions may follow those that recall has returned.
-func (o *oracle) await(missing []question, answers []step) {
+// await implements waiter.
+func (o *oracle) await(missing []question) step {
 	r := &request{questions: missing, done: make(chan *request, 1)}
 	o.submit(r)
 	for {
 		select {
 		case <-r.done:
-			r.fill(answers)
-			return
+			return r.first()
 		case o.turn <- struct{}{}:
 			o.serve()
 			<-o.turn
@@ -146,34 +133,44 @@ func (o *oracle) serveAll() {
 	}
 }
 
-// fill puts the answers to a request at the places that recall has left open.
-func (r *request) fill(answers []step) {
-	for i, answer := range answers {
-		switch {
-		case answer != unanswered:
-		case len(r.answers) == 0:
-			answers[i] = illegal
-		default:
-			answers[i], r.answers = r.answers[0], r.answers[1:]
-		}
+// first returns the answer to the first question. After an error, no new step is legal.
+func (r *request) first() step {
+	if len(r.answers) == 0 {
+		return illegal
 	}
+	return r.answers[0]
 }
 
-// recall fills in the answers that are known, and returns the other questions.
-func (o *oracle) recall(questions []question, answers []step) (missing []question) {
+// recall returns the answer to a question if it is known. Otherwise it returns the questions for the program: this one,
+// and the upcoming ones that are not known either, since a wait costs as much as dozens of steps.
+func (o *oracle) recall(q question, ops []int32, upcoming orders.Upcoming) (_ step, missing []question) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for i, q := range questions {
-		answer, known := o.steps.get(q)
-		if !known {
-			if missing == nil {
-				missing = make([]question, 0, len(questions)-i+alternatives)
-			}
-			missing, answer = append(missing, q), unanswered
-		}
-		answers[i] = answer
+	if answer, known := o.steps.get(q); known {
+		return answer, nil
 	}
-	return missing
+	const usualQuestions = 8
+	missing = append(make([]question, 0, usualQuestions), q)
+	if upcoming == nil {
+		return illegal, missing
+	}
+	for state, call := range upcoming {
+		other := questionOf(state, ops[call])
+		if _, known := o.steps.get(other); !known && other != q {
+			missing = append(missing, other)
+		}
+		if len(missing) == lineSteps {
+			break
+		}
+	}
+	slices.SortFunc(missing[1:], func(a, b question) int { return cmp.Or(cmp.Compare(a.state, b.state), cmp.Compare(a.op, b.op)) })
+	return illegal, slices.Compact(missing)
+}
+
+// questionOf takes a state as the search has it.
+func questionOf(state any, op int32) question {
+	number, _ := state.(step)
+	return question{int32(number), op}
 }
 
 // countSearch notes that a search has begun, with 1, or ended, with -1.
@@ -238,7 +235,7 @@ func (o *oracle) remember(questions []question, answers []step) error {
 		}
 	}
 	if o.program.bytes+stepBytes*int64(o.steps.count) > o.bytes/2 {
-		return errMemory
+		return orders.ErrMemory
 	}
 	return nil
 }
@@ -257,10 +254,10 @@ func (o *oracle) fail(err error) {
 // The following methods may be called only while no other goroutine searches.
 
 // canAsk reports whether the program still answers. The memory limit only forbids further states.
-func (o *oracle) canAsk() bool { return o.err == nil || errors.Is(o.err, errMemory) }
+func (o *oracle) canAsk() bool { return o.err == nil || errors.Is(o.err, orders.ErrMemory) }
 
 // describe returns some states for people.
-func (o *oracle) describe(states ...model.State) []string {
+func (o *oracle) describe(states ...any) []string {
 	if !o.canAsk() {
 		return make([]string, len(states))
 	}
@@ -336,7 +333,7 @@ func (o *oracle) compare(q question, now step) error {
 		if s == illegal {
 			return "another result"
 		}
-		return "the state " + o.describe(model.State(s))[0]
+		return "the state " + o.describe(s)[0]
 	}
 	first, second := outcome(before), outcome(now)
 	if first == second { // a helper that is in doubt gives two equal states different numbers
@@ -347,5 +344,5 @@ func (o *oracle) compare(q question, now step) error {
 
 func (o *oracle) inconstant(q question, first, second string) error {
 	return fmt.Errorf("the model is not deterministic: in the state %.80s, the step [%.80s] gave %.90s, and later %.90s; "+
-		"let it depend only on its parameters", o.describe(model.State(q.state))[0], o.program.ops[q.op].text, first, second)
+		"let it depend only on its parameters", o.describe(step(q.state))[0], o.program.ops[q.op].text, first, second)
 }

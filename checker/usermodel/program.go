@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/checker/usermodel/declared"
 )
 
@@ -38,15 +37,8 @@ type question struct{ state, op int32 }
 // A step is the model's answer to a question: the number of the next state, or illegal.
 type step int32
 
-const (
-	// illegal means that the operation cannot have its recorded result in that state.
-	illegal step = -1
-	// unanswered marks a question while the oracle waits for the program.
-	unanswered step = -2
-)
-
-// result returns a step as a search needs it.
-func (s step) result() (next model.State, legal bool) { return model.State(s), s != illegal }
+// illegal means that the operation cannot have its recorded result in that state.
+const illegal step = -1
 
 // cutSteps reads the field "next" of an answer, and returns the answer with an empty list in its place. encoding/json
 // would need longer for each number than most models for a step. It returns any unusual answer unchanged.
@@ -266,11 +258,12 @@ func (p *program) spellByNumber(questions []question) (request []byte, count int
 }
 
 // describe returns some states for people. A helper may send its language's own notation as a string.
-func (p *program) describe(states []model.State) ([]string, error) {
+func (p *program) describe(states []any) ([]string, error) {
 	texts := make([]string, len(states))
 	if !p.numbered {
 		for i, s := range states {
-			texts[i] = p.states[s]
+			number, _ := s.(step)
+			texts[i] = p.states[number]
 			_ = json.Unmarshal([]byte(texts[i]), &texts[i]) // changes only a string
 		}
 		return texts, nil

@@ -2,6 +2,7 @@ package usermodel
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,10 +11,13 @@ import (
 	"sync/atomic"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/model"
+	"github.com/faultline-dev/faultline/checker/porcupine/orders"
 	"github.com/faultline-dev/faultline/checker/usermodel/declared"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
+
+// This file checks a history with the sequential model of a client program.
 
 const (
 	// keysAtOnce is how many searches wait for the program together. With more, the pipe costs less for each step.
@@ -21,18 +25,47 @@ const (
 	// Once a key is illegal, the verdict is certain. Any other key may then take only patientSteps, and stepsPerCall
 	// for each of its calls. Both are far more than a key with a few clients needs.
 	patientSteps, stepsPerCall = 20_000, 20
+	// turnSteps is how many known steps a search takes before it lets the others go on, which is about a millisecond.
+	// Otherwise one hard key could use up the time in which another would have been found illegal.
+	turnSteps = 10_000
 )
 
-// A key is what the search has found on one key.
+// A key has the calls on one key, and what the search has found there.
 type key struct {
-	part
+	decision
 
+	o    *oracle
 	name string
-	// unknownReads are the reads with an unknown outcome. The part lacks them, since they change and show nothing.
+	// sources has the position of each call in the history, and ops its number in the oracle.
+	sources []int
+	ops     []int32
+	// unknownReads are the reads with an unknown outcome. The calls lack them, since they change and show nothing.
 	unknownReads []int
-	verdict      checker.Verdict
 	// abandoned is set if the search has ended because another key is illegal.
 	abandoned bool
+}
+
+func (k *key) add(i int) { k.sources, k.ops = append(k.sources, i), append(k.ops, k.o.operation(i)) }
+
+// problem returns the search for the key. It calls `stepped` after each step.
+func (k *key) problem(w waiter, stepped func(steps int)) orders.Problem {
+	p := orders.Problem{Init: step(0), KeepsOrder: true, Spans: make([]orders.Span, len(k.sources))}
+	for call, i := range k.sources {
+		p.Spans[call] = orders.Span{From: k.o.h.Invoke(i), To: k.o.h.Return(i)}
+	}
+	p.AreTwins = func(a, b int) bool { return k.ops[a] == k.ops[b] }
+	steps := 0
+	p.Step = func(state any, call int, upcoming orders.Upcoming) (any, bool) {
+		answer, missing := k.o.recall(questionOf(state, k.ops[call]), k.ops, upcoming)
+		if steps++; missing != nil {
+			answer = w.await(missing)
+		} else if steps%turnSteps == 0 {
+			w.await(nil)
+		}
+		stepped(steps)
+		return answer, answer != illegal
+	}
+	return p
 }
 
 func checkByModel(ctx context.Context, p declared.Program, h *history.History, bytes int64, found *checker.Findings) (Detail, error) {
@@ -49,19 +82,19 @@ func checkByModel(ctx context.Context, p declared.Program, h *history.History, b
 	}
 	defer process.Close() //nolint:errcheck // it has given all its answers
 	o.program.attach(ctx, process)
-	found.Engine = "porcupine"
+	found.Engine = engine
 	if len(keys) > 1 && !o.ByKey {
 		return Detail{}, fmt.Errorf("the history has %d keys, but the model does not say that they are independent; "+
 			"set by_key in the workload", len(keys))
 	}
 	o.checkAll(searching, keys)
-	var witnesses []witness
+	r := report{h: h, found: found, alone: aloneUntil(h), Detail: Detail{Steps: o.steps.count}}
 	var needed []question
 	for _, k := range keys {
-		if k.verdict == checker.Invalid && len(witnesses) < checker.MaxAnomalies {
-			w := o.witnessOf(searching, k)
-			witnesses, needed = append(witnesses, w), append(needed, w.questions...)
+		if k.witness != nil && len(found.Anomalies) < checker.MaxAnomalies {
+			needed = append(needed, k.questions()...)
 		}
+		r.add(k.name, k.decision, k)
 	}
 	err = o.err
 	if err == nil && ctx.Err() == nil {
@@ -70,7 +103,10 @@ func checkByModel(ctx context.Context, p declared.Program, h *history.History, b
 	if err == nil {
 		err = o.checkReads(searching, keys)
 	}
-	return o.report(ctx, keys, witnesses, found), err
+	if errors.Is(o.err, orders.ErrMemory) {
+		r.doubt = o.err.Error()
+	}
+	return r.finish("use by_key, report the errors that had no effect as refusals, and keep the entries sorted"), err
 }
 
 // keys returns the keys of the history, without the operations that certainly have changed and shown nothing.
@@ -78,7 +114,7 @@ func (o *oracle) keys() []*key {
 	h := o.h
 	all := make([]*key, len(h.Keys()))
 	for id, name := range h.Keys() {
-		all[id] = &key{name: name}
+		all[id] = &key{o: o, name: name}
 	}
 	for i := range h.Len() {
 		switch k := all[h.KeyID(i)]; {
@@ -86,10 +122,10 @@ func (o *oracle) keys() []*key {
 		case h.Type(i) == history.Info && o.OnlyReads(h.F(i)):
 			k.unknownReads = append(k.unknownReads, i)
 		default:
-			k.calls = append(k.calls, o.callOf(i))
+			k.add(i)
 		}
 	}
-	return slices.DeleteFunc(all, func(k *key) bool { return k.calls == nil })
+	return slices.DeleteFunc(all, func(k *key) bool { return k.sources == nil })
 }
 
 // checkAll decides the keys. One that needs more than its share of the memory is tried again alone.
@@ -98,14 +134,19 @@ func (o *oracle) checkAll(ctx context.Context, keys []*key) {
 	decide := func(k *key, bytes int64, w waiter) {
 		o.countSearch(1)
 		defer o.countSearch(-1)
-		goesOn := func(steps int) bool {
-			k.abandoned = steps > patientSteps+stepsPerCall*len(k.calls) && anyIllegal.Load()
-			return !k.abandoned
-		}
-		verdict, order := o.find(ctx, k.part, limits{bytes, goesOn, w})
-		w.aside(func() { k.verdict = o.confirm(ctx, k.part, verdict, order, bytes) })
-		if k.verdict == checker.Invalid {
+		searching, abandon := context.WithCancel(ctx)
+		defer abandon()
+		r := k.problem(w, func(steps int) {
+			if steps > patientSteps+stepsPerCall*len(k.sources) && anyIllegal.Load() {
+				k.abandoned = true
+				abandon()
+			}
+		}).Find(searching, max(1, bytes))
+		if r.Verdict == checker.Invalid {
 			anyIllegal.Store(true)
+		}
+		if r.Verdict != checker.Unknown || !k.abandoned {
+			w.aside(func() { k.decision = confirm(ctx, k.problem(o, func(int) {}), r) })
 		}
 	}
 	if atOnce := min(len(keys), keysAtOnce); atOnce > 1 {
@@ -125,13 +166,13 @@ func (o *oracle) checkReads(ctx context.Context, keys []*key) error {
 		if k.verdict != checker.Invalid || len(k.unknownReads) == 0 {
 			continue
 		}
-		whole := part{calls: slices.Clone(k.calls)}
+		whole := &key{o: o, sources: slices.Clone(k.sources), ops: slices.Clone(k.ops)}
 		for _, i := range k.unknownReads {
-			whole.calls = append(whole.calls, o.callOf(i))
+			whole.add(i)
 		}
 		// A model need not expect a read without a result. If it fails on one, the verdict is unknown here.
-		verdict, _ := o.find(ctx, whole, limits{bytes: o.bytes / 2})
-		if verdict != checker.Invalid && len(o.writers) > 0 {
+		r := whole.problem(o, func(int) {}).Find(ctx, max(1, o.bytes/2))
+		if r.Verdict != checker.Invalid && len(o.writers) > 0 {
 			return fmt.Errorf("the model lists %s in reads or final, but that changes its state; list only operations "+
 				"that change nothing", strings.Join(slices.Sorted(maps.Keys(o.writers)), ", "))
 		}
@@ -139,51 +180,43 @@ func (o *oracle) checkReads(ctx context.Context, keys []*key) error {
 	return nil
 }
 
-// report adds the verdicts to the findings. The witnesses belong to the first invalid keys.
-func (o *oracle) report(ctx context.Context, keys []*key, witnesses []witness, found *checker.Findings) Detail {
-	d := Detail{Keys: len(keys), Steps: o.steps.count}
-	alone := aloneUntil(o.h)
-	for _, k := range keys {
-		switch {
-		case k.verdict == checker.Valid:
-			d.Legal++
-		case k.verdict == checker.Unknown:
-		case d.Illegal >= len(witnesses):
-			d.Illegal++
-			found.Count(nonlinearizable, k.name, 1)
-		default:
-			w := witnesses[d.Illegal]
-			d.Illegal++
-			a := checker.Anomaly{Name: nonlinearizable, Key: k.name, Time: w.culprit.To, Explain: o.explain(w)}
-			switch {
-			case a.Time >= alone:
-			case w.stale:
-				a.Explain += " This happened with one client and without faults. Unless the store's reads can be stale, " +
-					"the model or the adapter is probably wrong."
-			default:
-				a = blamingModel(a)
-			}
-			found.Add(a, w.shown()...)
-			if w.trace != nil {
-				d.Violations = append(d.Violations, Violation{found.Anomalies[len(found.Anomalies)-1], w.trace})
-			}
-		}
+// questions returns the steps on which the key's witness rests.
+func (k *key) questions() (all []question) {
+	for _, s := range k.witness.Steps {
+		all = append(all, questionOf(k.witness.States[s.From], k.ops[k.witness.Calls[s.Call].Call]))
 	}
-	if open := d.Keys - d.Legal - d.Illegal; open > 0 {
-		found.Unknown(fmt.Sprintf("Porcupine did not finish %s: %s", phrase.Plural(open, "key"), whyOpen(ctx, d)))
-	}
-	return d
+	return all
 }
 
-// whyOpen returns why some keys have no verdict.
-func whyOpen(ctx context.Context, d Detail) string {
-	const advice = ". Unknown outcomes make its search slow, and so do states that differ only in the order of their " +
-		"entries; use by_key, report the errors that had no effect as refusals, and keep the entries sorted"
-	switch {
-	case ctx.Err() != nil:
-		return checker.TimeLimit + advice
-	case d.Illegal > 0:
-		return "the search is long, and another key already has an anomaly"
+// The following methods implement teller. No search may be in progress.
+
+func (k *key) source(call int) int { return k.sources[call] }
+
+func (k *key) states(all ...any) []string { return k.o.describe(all...) }
+
+func (*key) labels(*orders.Witness) []string { return nil }
+
+func (k *key) culprit(w *orders.Witness) string {
+	h, i := k.o.h, k.sources[w.Culprit]
+	name := h.F(i)
+	if h.In(i) != history.Nil {
+		name += " " + checker.Short(model.Text(h, h.In(i)))
 	}
-	return errMemory.Error() + advice
+	text := fmt.Sprintf("got %s for %s", checker.Short(model.Text(h, h.Out(i))), name)
+	if right := k.o.rightResult(questionOf(w.Before, k.ops[w.Culprit])); right != "" {
+		text += ", where the model returns " + right
+	}
+	return text
+}
+
+func (k *key) remark(w *orders.Witness) string {
+	mayHaveChanged := func(i int) bool {
+		h, culprit := k.o.h, k.sources[w.Culprit]
+		return i != culprit && h.Invoke(i) <= h.Done(culprit) && !k.o.OnlyReads(h.F(i))
+	}
+	if k.o.hasStates || !slices.ContainsFunc(k.sources, mayHaveChanged) {
+		return ""
+	}
+	return " No step has changed that state. If your model keeps its data elsewhere, such as on self, " +
+		"return them as the state instead."
 }

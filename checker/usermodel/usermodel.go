@@ -1,5 +1,5 @@
-// Package usermodel judges a history with the code of a client program: either with its sequential model, for which
-// Porcupine searches a legal order, or with its function over the whole history.
+// Package usermodel judges a history with a user's code: with a porcupine.Model, with the sequential model of a client
+// program, or with that program's function over the whole history.
 package usermodel
 
 import (
@@ -26,8 +26,8 @@ const (
 
 // Detail is the checker's Result.Detail.
 type Detail struct {
-	// Keys counts the keys that Porcupine has checked with the model. It has not finished those that are neither
-	// Legal nor Illegal.
+	// Keys counts the keys that were checked with a model. Porcupine has confirmed the verdict on those that are Legal
+	// or Illegal.
 	Keys    int `json:"keys,omitempty"`
 	Legal   int `json:"legal,omitempty"`
 	Illegal int `json:"illegal,omitempty"`
@@ -35,7 +35,7 @@ type Detail struct {
 	Steps int `json:"steps,omitempty"`
 	// Violations has the anomalies that can be drawn.
 	Violations []Violation `json:"-"`
-	// Err is set if the program has failed, which its author must correct.
+	// Err is set if the model or the program has failed, which its author must correct.
 	Err error `json:"-"`
 }
 
@@ -75,15 +75,20 @@ func check(ctx context.Context, p declared.Program, h *history.History, bytes in
 	detail, err := judge(ctx, p, h, bytes, found)
 	switch {
 	case err == nil:
-	case errors.Is(err, errMemory):
+	case errors.Is(err, orders.ErrMemory):
 		found.Unknown(cmp.Or(found.Reason, err.Error()))
 	case ctx.Err() != nil && errors.Is(err, ctx.Err()):
 		found.Unknown(cmp.Or(found.Reason, checker.TimeLimit))
-	default: // no anomaly can be trusted
-		return checker.Result{Ops: h.Len(), Reason: err.Error(), Detail: Detail{Err: err}}
+	default:
+		return failed(h, err)
 	}
 	found.Detail = detail
 	return found.Done()
+}
+
+// failed returns the result of a check in which the user's code has failed, so that no anomaly can be trusted.
+func failed(h *history.History, err error) checker.Result {
+	return checker.Result{Checker: Name, Ops: h.Len(), Reason: err.Error(), Detail: Detail{Err: err}}
 }
 
 func judge(ctx context.Context, p declared.Program, h *history.History, bytes int64, found *checker.Findings) (Detail, error) {

@@ -225,7 +225,7 @@ func TestBudgetsEndACheck(t *testing.T) {
 	}{
 		checker.TimeLimit:         {programOf(declared.ByModel, hanging), checker.Budget{Time: time.Millisecond}},
 		"has not returned within": {programOf(declared.ByHistory, hanging), checker.Budget{Time: 200 * time.Millisecond}},
-		"memory limit":            {modelOf(tickets.Step), checker.Budget{Memory: 1 << 20}},
+		"memory limit":            {modelOf(tickets.Step), checker.Budget{Memory: 1 << 18}},
 		"never starts one":        {declared.Program{}, checker.Budget{}},
 	} {
 		h := long

@@ -12,10 +12,10 @@ import (
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
-// This file has the results and drawings of a client program's own model. A run stores the model's steps around each
+// This file has the results and drawings of a user's own model. A run stores the model's steps around each
 // violation, so a report needs no program.
 
-// OfUserModel returns what Porcupine has found with a program's model, or nil if it has checked no key.
+// OfUserModel returns what Porcupine has found with a user's model, or nil if it has checked no key.
 func OfUserModel(d usermodel.Detail) *rundir.SecondOpinion {
 	if d.Keys == 0 {
 		return nil
@@ -54,6 +54,9 @@ func (s Subject) traced(ctx context.Context, t *declared.Trace) (object, bool) {
 		m.steps[[2]int{step[0], step[1]}] = step[2]
 	}
 	o := object{machine: m, describe: s.describeCustom}
+	if len(t.Labels) == len(t.Calls) {
+		o.describe = func(c call) string { return t.Labels[c.op.A] }
+	}
 	for position, index := range t.Calls {
 		i := s.History.At(index)
 		if i < 0 || ctx.Err() != nil {

@@ -96,7 +96,7 @@ func (o SecondOpinion) finding() string {
 		"guarded-data":    " in the data that the lock guards",
 		"cache":           " as a cache with expiry",
 		"cache-aside":     " for each read through the cache",
-		declared.Workload: " with the program's model",
+		declared.Workload: " with your model",
 	}[o.Model]
 	verb := "are"
 	if o.Illegal == 1 {
@@ -110,7 +110,7 @@ func (o SecondOpinion) finding() string {
 		return fmt.Sprintf("Porcupine confirms no anomaly: it finds %s with anomalies linearizable.",
 			phrase.Plural(o.Legal, "key"))
 	case o.Illegal > 0 && o.Model == declared.Workload:
-		return fmt.Sprintf("Porcupine finds that %s %s not linearizable%s.", o.share(o.Illegal), verb, as)
+		return fmt.Sprintf("Porcupine confirms that %s %s not linearizable%s.", o.share(o.Illegal), verb, as)
 	case o.Illegal > 0:
 		return fmt.Sprintf("Porcupine confirms that %s %s not linearizable.", o.share(o.Illegal), verb)
 	}

@@ -1,5 +1,5 @@
-// Package orders lets Porcupine search for a legal order of calls, within limits on time and memory. Porcupine has no
-// limit on memory itself.
+// Package orders looks for a legal order of calls, with a model of which it knows nothing but its steps. [Problem] is
+// faultline's own search. [Search] asks Porcupine, within limits on time and memory, which Porcupine lacks itself.
 package orders
 
 import (

@@ -84,6 +84,8 @@ type Trace struct {
 	Optional []int `json:"optional,omitempty"`
 	// Steps lists the legal steps as a state, a position in Calls, and the next state.
 	Steps [][3]int `json:"steps"`
+	// Labels has the model's own text for each call, if it has one.
+	Labels []string `json:"labels,omitempty"`
 	// Note says how the calls relate to the whole history.
 	Note string `json:"note"`
 }

@@ -37,8 +37,11 @@ type Shape struct {
 	Seed  uint64
 }
 
-// Tuned returns the subjects on which a search may be tuned.
-func Tuned() []Subject {
+// IsPlain reports whether the model has one part and needs no Equal, so that model.New can express it.
+func (s Subject) IsPlain() bool { return s.Model.Partition == nil && s.Model.Equal == nil }
+
+// All returns all subjects.
+func All() []Subject {
 	return []Subject{etcd(), keyValue(), stream(), tokenBucket(), queue(), bank()}
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 func TestPorcupineRejectsOnlyWrongHistories(t *testing.T) {
-	for _, subject := range Tuned() {
+	for _, subject := range All() {
 		t.Run(subject.Name, func(t *testing.T) {
 			for seed := range uint64(10) {
 				shape := Shape{Operations: 300, Clients: 4, Seed: seed}

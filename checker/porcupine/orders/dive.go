@@ -1,0 +1,198 @@
+package orders
+
+import (
+	"container/heap"
+	"slices"
+)
+
+// horizonOf returns how many levels a dive may go back. A wrong history wastes the time for these levels, since the sweep
+// repeats them. A correct one needs a sweep if the effect of a wrong choice shows only after more levels.
+func horizonOf(calls int) int {
+	const share, least, most = 16, 512, 4096
+	return min(max(calls/share, least), most)
+}
+
+// dive looks for an order that begins with one of some visits, depth first. It reports whether it has tried them all.
+func (s *search[S]) dive(starts []start[S]) (isExhaustive bool) {
+	horizon := s.horizonWithin(horizonOf(len(s.certain)))
+	s.tasks = tasks{stack: s.tasks.stack[:0]}
+	s.isSweeping = false
+	s.begin(starts, horizon)
+	for s.goesOn() {
+		t, found := s.tasks.pop()
+		if !found {
+			return true
+		}
+		if int(s.deepest-t.level) > horizon {
+			return false
+		}
+		if !s.at(t.place).isObsolete {
+			s.perform(t)
+		}
+	}
+	return false
+}
+
+// horizonWithin returns the number of levels to remember.
+func (s *search[S]) horizonWithin(usual int) int {
+	switch {
+	case s.KeepsOrder:
+		return len(s.certain)
+	case s.horizon > 0:
+		return s.horizon
+	}
+	return min(usual, len(s.certain))
+}
+
+// begin forgets all visits but the given ones.
+func (s *search[S]) begin(starts []start[S], horizon int) {
+	s.forget(min(horizon+s.slots, len(s.certain))) // one call can lead past all others that are in progress
+	s.deepest = 0
+	for _, first := range starts {
+		s.arrive(first.level, &first.visit)
+	}
+}
+
+func (s *search[S]) perform(t task) {
+	s.current, s.isGuessing = t.place, t.stage == guessing
+	switch t.stage {
+	case guessing:
+		s.tasks.push(t.place, widening)
+		s.guess(t.place)
+		return
+	case widening:
+		s.widen(t.place)
+	default:
+		from, to := s.optionalOf(t)
+		s.tryOptional(t.place, from, to)
+		if from == 0 {
+			return
+		}
+	}
+	if len(s.optional) > 0 && s.optional[0].from <= s.certain[t.level].To {
+		s.tasks.postpone(t)
+	}
+}
+
+// optionalOf returns the optional calls that a postponed task tries. The latest ones are the most likely to explain a
+// result, so the first such stage has a few of these, and each further stage has more and older ones.
+func (s *search[S]) optionalOf(t task) (from, to int) {
+	const growth = 4
+	from = s.invokedOptional(t.level)
+	for stage, count := firstOptional, growth; stage <= t.stage; stage, count = stage+1, count*growth {
+		from, to = max(0, from-count), from
+	}
+	return from, to
+}
+
+// The stages in which a dive continues a visit.
+const (
+	guessing int32 = iota
+	widening
+	firstOptional
+)
+
+// A task is a stage of a visit.
+type task struct {
+	place
+
+	stage int32
+	// debt counts for the task as if it were so many levels further back.
+	debt int32
+}
+
+// optionalDebt is the debt for trying optional calls. Most dead ends come from a wrong order of the last few certain
+// calls. A dive that tried the optional calls first would try all their combinations at each such dead end.
+const optionalDebt = 8
+
+func (t task) priority() int32 { return t.level - t.debt }
+
+// tasks has what a dive has yet to do. The task with the highest priority comes first.
+type tasks struct {
+	// stack is sorted without effort, since a new task has at least the priority of the current one.
+	stack     []task
+	postponed postponed
+	// debt is that of the current task, and passes on to the new ones.
+	debt int32
+	// stuck counts the tasks since the dive has last come further.
+	stuck int
+}
+
+func (q *tasks) push(at place, stage int32) { q.stack = append(q.stack, task{at, stage, q.debt}) }
+
+// postpone adds the next stage of a task that tries optional calls.
+func (q *tasks) postpone(t task) {
+	heap.Push(&q.postponed, task{t.place, max(t.stage+1, firstOptional), t.debt + optionalDebt})
+}
+
+// advanced notes that the dive has come further than ever, which shows that its optional calls were of use.
+func (q *tasks) advanced() { q.debt, q.stuck = 0, 0 }
+
+func (q *tasks) pop() (t task, found bool) {
+	last := len(q.stack) - 1
+	switch {
+	case last >= 0 && (len(q.postponed) == 0 || q.stack[last].priority() >= q.postponed[0].priority()):
+		t, q.stack = q.stack[last], q.stack[:last]
+	case len(q.postponed) > 0:
+		t, _ = heap.Pop(&q.postponed).(task)
+	default:
+		return t, false
+	}
+	q.debt = t.debt
+	q.stuck++
+	return t, true
+}
+
+// postponed implements heap.Interface.
+type postponed []task //nolint:recvcheck // container/heap needs both kinds of receivers
+
+func (p postponed) Len() int           { return len(p) }
+func (p postponed) Less(i, j int) bool { return p[i].priority() > p[j].priority() }
+func (p postponed) Swap(i, j int)      { p[i], p[j] = p[j], p[i] }
+
+func (p *postponed) Push(t any) {
+	added, _ := t.(task)
+	*p = append(*p, added)
+}
+
+func (p *postponed) Pop() any {
+	last := (*p)[len(*p)-1]
+	*p = (*p)[:len(*p)-1]
+	return last
+}
+
+// upcomingSteps is the search's Upcoming. While a dive advances, it needs little beyond the current visit. The longer it
+// is stuck, the more of its tasks it will have to perform.
+func (s *search[S]) upcomingSteps(yield func(state any, call int) bool) {
+	const tasksPerVisit = 4
+	if s.isSweeping {
+		for at := s.current; int(at.index) < len(s.levelAt(at.level).visits) && s.yieldSteps(at, yield); {
+			at.index++
+		}
+		return
+	}
+	if !s.yieldSteps(s.current, yield) {
+		return
+	}
+	next := s.tasks.stack[max(0, len(s.tasks.stack)-s.tasks.stuck/tasksPerVisit):]
+	for _, t := range slices.Backward(next) {
+		if !s.remembers(t.place) || !s.yieldSteps(t.place, yield) {
+			return
+		}
+	}
+}
+
+func (s *search[S]) yieldSteps(at place, yield func(state any, call int) bool) (goesOn bool) {
+	v := s.at(at)
+	for _, o := range s.trying {
+		if !yield(v.state.value, int(o.call)) {
+			return false
+		}
+	}
+	for rank := at.level; rank < s.end(); rank = s.nextOpen(rank, at.level) {
+		if c := &s.certain[rank]; !has(&v.done, c.slot) && !yield(v.state.value, int(c.call)) {
+			return false
+		}
+	}
+	return true
+}

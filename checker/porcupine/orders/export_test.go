@@ -1,0 +1,10 @@
+package orders
+
+// WithHorizon returns a problem whose dives go back only some levels.
+func (p Problem) WithHorizon(levels int) Problem {
+	p.horizon = levels
+	return p
+}
+
+// Steps returns how many steps the model has computed.
+func (r Result) Steps() int { return r.steps }

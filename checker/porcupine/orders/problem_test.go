@@ -1,0 +1,298 @@
+package orders_test
+
+import (
+	"context"
+	"errors"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/porcupine/orders"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/scope"
+)
+
+// A machine is a random model with some calls. Each kind of call leads from some states to others, as a table says.
+type machine struct {
+	spans []orders.Span
+	kinds []int
+	table [][]int // the next state for each kind and state, or illegal
+}
+
+const illegal = -1
+
+func randomTable(rng *rand.Rand, states int) (table [][]int) {
+	for range 2 * states {
+		next := make([]int, states)
+		style := rng.IntN(4)
+		written := rng.IntN(states)
+		for state := range next {
+			switch {
+			case style == 0: // a write
+				next[state] = written
+			case style == 1 && state == written: // a read
+				next[state] = state
+			case style == 1:
+				next[state] = illegal
+			default:
+				next[state] = rng.IntN(states+1) - 1
+			}
+		}
+		table = append(table, next)
+	}
+	return append(table, make([]int, states)) // so that some call is legal in each state
+}
+
+// randomMachine performs calls one after another, and then stretches their spans. Some get a wrong kind, or an unknown
+// outcome in either of its two forms.
+func randomMachine(rng *rand.Rand) machine {
+	states := 2 + rng.IntN(4)
+	m := machine{table: randomTable(rng, states)}
+	calls, stretch := 1+rng.IntN([]int{8, 14, 50}[rng.IntN(3)]), 1+rng.IntN(6)
+	state, unknown := 0, rng.IntN(5)
+	for now := range calls {
+		kind := rng.IntN(len(m.table))
+		for m.table[kind][state] == illegal {
+			kind = rng.IntN(len(m.table))
+		}
+		span := orders.Span{From: time.Duration(now - rng.IntN(stretch)), To: time.Duration(now + rng.IntN(stretch))}
+		isUnknown := rng.IntN(calls) < unknown
+		if isUnknown {
+			span.To = []time.Duration{history.Forever, time.Hour}[rng.IntN(2)]
+		}
+		if !isUnknown || rng.IntN(2) == 0 {
+			state = m.table[kind][state]
+		}
+		if rng.IntN(calls) < 3 {
+			kind = rng.IntN(len(m.table))
+		}
+		m.spans, m.kinds = append(m.spans, span), append(m.kinds, kind)
+	}
+	rng.Shuffle(calls, func(a, b int) {
+		m.spans[a], m.spans[b] = m.spans[b], m.spans[a]
+		m.kinds[a], m.kinds[b] = m.kinds[b], m.kinds[a]
+	})
+	return m
+}
+
+// A form is a way to write the states of a machine in Go.
+type form struct {
+	write func(state, call int) any
+	read  func(any) int
+	equal func(a, b any) bool
+	hash  func(any) uint64
+}
+
+type boxed struct{ value any }
+
+func first(state any) int { return state.([]int)[0] }
+
+var forms = []form{
+	{write: func(state, _ int) any { return state }, read: func(state any) int { return state.(int) }},
+	{write: func(state, _ int) any { return []int{state} }, read: first},
+	{write: func(state, _ int) any { return boxed{[]int{state}} }, read: func(state any) int { return first(state.(boxed).value) }},
+	{ // equal states differ in their structure
+		write: func(state, call int) any { return []int{state, call} }, read: first,
+		equal: func(a, b any) bool { return first(a) == first(b) },
+	},
+	{
+		write: func(state, _ int) any { return map[string]int{"value": state} },
+		read:  func(state any) int { return state.(map[string]int)["value"] },
+		equal: func(a, b any) bool { return a.(map[string]int)["value"] == b.(map[string]int)["value"] },
+		hash:  func(state any) uint64 { return uint64(state.(map[string]int)["value"] / 2) },
+	},
+}
+
+func (m machine) problem(f form) orders.Problem {
+	return orders.Problem{
+		Spans: m.spans, Init: f.write(0, 0), Equal: f.equal, Hash: f.hash,
+		AreTwins: func(a, b int) bool { return m.kinds[a] == m.kinds[b] },
+		Step: func(state any, call int, _ orders.Upcoming) (any, bool) {
+			next := m.table[m.kinds[call]][f.read(state)]
+			return f.write(next, call), next != illegal
+		},
+	}
+}
+
+// byPorcupine checks some calls from a state with nothing but Porcupine. A call that never returns is ordered last if
+// it has no effect, and must be legal there.
+func (m machine) byPorcupine(state int, calls []orders.Call) bool {
+	const end, afterEnd = -1, -2
+	ops := []porcupine.Operation{{Input: end, Call: math.MaxInt64 - 1, Return: math.MaxInt64 - 1}}
+	for _, c := range calls {
+		ops = append(ops, porcupine.Operation{Input: c.Call, Call: int64(c.From), Return: int64(c.To)})
+	}
+	return porcupine.CheckOperations(porcupine.Model{
+		Init: func() any { return state },
+		Step: func(state, call, _ any) (bool, any) {
+			if call == end || state == afterEnd {
+				return true, afterEnd
+			}
+			next := m.table[m.kinds[call.(int)]][state.(int)]
+			return next != illegal, next
+		},
+	}, ops)
+}
+
+// until returns the calls as they were known at a time.
+func (m machine) until(now time.Duration) (calls []orders.Call) {
+	for i, span := range m.spans {
+		if span.To > now {
+			span.To = history.Forever
+		}
+		if span.From <= now {
+			calls = append(calls, orders.Call{Span: span, Call: i})
+		}
+	}
+	return calls
+}
+
+func agreeWithPorcupine(t *testing.T, histories uint64) {
+	t.Helper()
+	counts := map[checker.Verdict]uint64{}
+	for seed := range histories {
+		rng := rand.New(rand.NewPCG(seed, 0))
+		m := randomMachine(rng)
+		f := forms[rng.IntN(len(forms))]
+		p := m.problem(f).WithHorizon(rng.IntN(6))
+		p.KeepsOrder = rng.IntN(4) == 0
+		r := p.Find(t.Context(), 0)
+		counts[r.Verdict]++
+		isLegal := m.byPorcupine(0, m.until(history.Forever))
+		if r.Verdict == checker.Unknown || isLegal != (r.Verdict == checker.Valid) {
+			t.Fatalf("seed %d: got %v, but Porcupine says %v for %+v", seed, r.Verdict, isLegal, m)
+		}
+		if isLegal && p.KeepsOrder && !p.Accepts(r.Order) {
+			t.Fatalf("seed %d: the order %v is illegal for %+v", seed, r.Order, m)
+		}
+		if isLegal {
+			continue
+		}
+		w := p.Witness(t.Context(), r)
+		if w.Porcupine != checker.Invalid || m.byPorcupine(f.read(w.Init), w.Calls) {
+			t.Fatalf("seed %d: the witness %+v is legal for %+v", seed, w, m)
+		}
+		now := m.spans[w.Culprit].To
+		if m.byPorcupine(0, m.until(now)) || !m.byPorcupine(0, m.until(now-1)) {
+			t.Fatalf("seed %d: the culprit %d is not the first illegal return of %+v", seed, w.Culprit, m)
+		}
+	}
+	if min(counts[checker.Valid], counts[checker.Invalid]) < histories/5 {
+		t.Errorf("the verdicts are %v; want many of both", counts)
+	}
+}
+
+func TestTheSearchAgreesWithPorcupine(t *testing.T) {
+	t.Parallel()
+	agreeWithPorcupine(t, 3000)
+}
+
+func TestTheSearchAgreesWithPorcupineOnManyHistories(t *testing.T) {
+	scope.Slow(t)
+	agreeWithPorcupine(t, 200_000)
+}
+
+// tickets returns calls that all overlap. Each is legal only after the one before it, except that of `wrong`.
+func tickets(calls, wrong int) orders.Problem {
+	p := orders.Problem{Init: 0, Step: func(state any, call int, _ orders.Upcoming) (any, bool) {
+		return call + 1, state == call && call != wrong
+	}}
+	for call := range calls {
+		p.Spans = append(p.Spans, orders.Span{From: 0, To: time.Duration(calls - call/2*2)})
+	}
+	return p
+}
+
+func TestHundredsOfCallsMayOverlap(t *testing.T) {
+	t.Parallel()
+	for _, calls := range []int{64, 65, 512, 513} {
+		valid := tickets(calls, -1).Find(t.Context(), 0)
+		invalid := tickets(calls, calls/2).Find(t.Context(), 0)
+		if valid.Verdict != checker.Valid || invalid.Verdict != checker.Invalid {
+			t.Errorf("%d calls: got %v and %v", calls, valid, invalid)
+		}
+	}
+}
+
+// appends returns rounds of calls that overlap. The state is a list of the calls, and one last call is never legal.
+func appends(rounds, clients int, equal func(a, b any) bool) orders.Problem {
+	p := orders.Problem{Init: []int{}, Equal: equal}
+	for call := range rounds*clients + 1 {
+		round := time.Duration(2 * (call / clients))
+		p.Spans = append(p.Spans, orders.Span{From: round, To: round + 1})
+	}
+	p.Step = func(state any, call int, _ orders.Upcoming) (any, bool) {
+		return append(slices.Clone(state.([]int)), call), call < rounds*clients
+	}
+	return p
+}
+
+func TestManyStatesWithoutAHashNeedFewComparisons(t *testing.T) {
+	t.Parallel()
+	comparisons := 0
+	r := appends(5, 3, func(a, b any) bool {
+		comparisons++
+		return slices.Equal(a.([]int), b.([]int))
+	}).Find(t.Context(), 0)
+	if r.Verdict != checker.Invalid || comparisons > r.Steps() {
+		t.Errorf("got %v after %d comparisons for %d steps; want fewer comparisons", r.Verdict, comparisons, r.Steps())
+	}
+}
+
+// The first rounds leave many states, so that the search begins to use fingerprints. Equal ignores the order of the others.
+func TestFingerprintsThatHideEqualStatesAreGivenUp(t *testing.T) {
+	t.Parallel()
+	const ordered = 9
+	r := appends(12, 3, func(a, b any) bool {
+		x, y := a.([]int), b.([]int)
+		return len(x) == len(y) && slices.Equal(x[:min(len(x), ordered)], y[:min(len(y), ordered)])
+	}).Find(t.Context(), 100<<20)
+	if r.Verdict != checker.Invalid {
+		t.Errorf("got %v: %v", r.Verdict, r.Err)
+	}
+}
+
+func TestALimitGivesNoVerdict(t *testing.T) {
+	t.Parallel()
+	if r := appends(12, 3, nil).Find(t.Context(), 1<<20); r.Verdict != checker.Unknown || !errors.Is(r.Err, orders.ErrMemory) {
+		t.Errorf("with little memory, got %v: %v", r.Verdict, r.Err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	refusing := orders.Problem{Spans: []orders.Span{{From: 0, To: 1}}, Step: func(state any, _ int, _ orders.Upcoming) (any, bool) {
+		cancel()
+		return state, false
+	}}
+	if r := refusing.Find(ctx, 0); r.Verdict != checker.Unknown || !errors.Is(r.Err, context.Canceled) {
+		t.Errorf("after the end of the context, got %v: %v", r.Verdict, r.Err)
+	}
+}
+
+// The state is a set of possible lists, as with porcupine.NondeterministicModel. A timeout may or may not append to each.
+func TestTimeoutsDoNotMultiplyTheStatesOfANondeterministicModel(t *testing.T) {
+	t.Parallel()
+	const calls, callsPerTimeout, mostStates = 400, 20, 4
+	p := orders.Problem{Init: 1} // the size of the set
+	for call := range time.Duration(calls) {
+		span := orders.Span{From: 2 * call, To: 2*call + 1}
+		if call%callsPerTimeout == 0 {
+			span.To = time.Hour
+		}
+		p.Spans = append(p.Spans, span)
+	}
+	largest := 0
+	p.Step = func(states any, call int, _ orders.Upcoming) (any, bool) {
+		if call%callsPerTimeout != 0 { // a read of the empty list
+			return 1, true
+		}
+		largest = max(largest, 2*states.(int))
+		return 2 * states.(int), true
+	}
+	if r := p.Find(t.Context(), 0); r.Verdict != checker.Valid || largest > mostStates {
+		t.Errorf("got %v with up to %d states", r.Verdict, largest)
+	}
+}

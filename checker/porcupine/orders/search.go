@@ -1,0 +1,278 @@
+package orders
+
+import (
+	"context"
+	"reflect"
+	"sync"
+
+	"github.com/faultline-dev/faultline/checker"
+)
+
+// A search builds orders from the front, and visits each pair of a set of calls and a state once (Wing & Gong 1993,
+// Lowe 2017). It takes turns between two ways to choose the next visit:
+//
+//   - A dive always continues the longest order. It needs about two steps for each call of a correct history. It
+//     forgets the levels far behind it, so its memory does not grow with the history.
+//   - If a dive gets stuck and would have to go back further, a sweep tries all orders level by level, from where the
+//     dive began. That proves the history wrong, or yields the visits from which the next dive begins.
+type search[S slotSet] struct {
+	visited[S]
+	*timeline
+
+	stop  func() error
+	bytes int64
+	err   error
+
+	// deepest is the highest level of any visit so far.
+	deepest int32
+	// final is the visit after which no certain call is left, once isComplete is set.
+	final      visit[S]
+	isComplete bool
+
+	tasks tasks
+	// current is the visit that the search continues.
+	current place
+	// trying has the optional calls that it tries there, if any.
+	trying                 []optionalCall
+	isGuessing, isSweeping bool
+	// changes is memory for widen.
+	changes []change
+}
+
+// A change is a legal call with the state after it.
+type change struct {
+	rank int32
+	next state
+}
+
+// A start is a visit that is not stored yet.
+type start[S slotSet] struct {
+	level int32
+	visit visit[S]
+}
+
+// spareSearches pools their memory. It mostly has those for narrow sets.
+var spareSearches sync.Pool //nolint:gochecknoglobals // holds no state
+
+// run performs one search; see Problem.findOn.
+func run[S slotSet](ctx context.Context, p Problem, t *timeline, bytes int64) (r Result, unfit []int) {
+	s, isReused := spareSearches.Get().(*search[S])
+	if !isReused {
+		s = new(search[S])
+		s.upcoming = s.upcomingSteps
+	}
+	s.reset(p)
+	s.timeline, s.stop, s.bytes = t, ctx.Err, bytes
+	s.takeTurns()
+	r = Result{Passed: int(s.deepest), steps: s.steps}
+	switch {
+	case s.isComplete:
+		r.Verdict = checker.Valid
+		r.Order, unfit = s.completeOrder()
+	case s.goesOn(): // after the end of ctx, the model may have refused legal steps
+		r.Verdict, r.deadEnd = checker.Invalid, s.deadEnd()
+	default:
+		r.Err = s.err
+	}
+	s.release()
+	return r, unfit
+}
+
+func (s *search[S]) release() {
+	s.forget(0)
+	clear(s.recent)
+	clear(s.changes[:cap(s.changes)])
+	*s = search[S]{
+		visited: visited[S]{stepper: stepper{recent: s.recent, upcoming: s.upcoming}, ring: s.ring},
+		tasks:   tasks{stack: s.tasks.stack}, changes: s.changes,
+	}
+	spareSearches.Put(s)
+}
+
+// takeTurns dives and sweeps until it has a complete order, has tried all orders, or has reached a limit.
+func (s *search[S]) takeTurns() {
+	first := visit[S]{state: s.newState(s.Init), parent: place{level: nowhere}}
+	if s.end() == 0 {
+		s.final, s.isComplete = first, true
+		return
+	}
+	for starts := []start[S]{{visit: first}}; len(starts) > 0; starts = s.sweep(starts) {
+		if isExhaustive := s.dive(starts); isExhaustive || !s.goesOn() {
+			return
+		}
+	}
+}
+
+// stateBytes is a guess at the memory of a state, which the search cannot measure.
+const stateBytes = 100
+
+// goesOn reports whether the search has neither found an order nor reached a limit.
+func (s *search[S]) goesOn() bool {
+	if s.err == nil {
+		s.err = s.stop()
+	}
+	return s.err == nil && !s.isComplete
+}
+
+// checkMemory ends the search if its visits need too much.
+func (s *search[S]) checkMemory() {
+	const usedBitsPerByte = 8
+	each := int64(reflect.TypeFor[visit[S]]().Size()) + stateBytes + int64(len(s.optional)/usedBitsPerByte)
+	if int64(s.stored)*each > s.bytes {
+		s.err = ErrMemory
+	}
+}
+
+// guess continues a visit with one call only: the legal one that returns first.
+func (s *search[S]) guess(at place) {
+	v := s.at(at)
+	for rank := at.level; rank < s.end(); rank = s.nextOpen(rank, at.level) {
+		c := &s.certain[rank]
+		if has(&v.done, c.slot) || has(&v.idle, c.slot) && rank != at.level {
+			continue
+		}
+		if has(&v.idle, c.slot) {
+			s.follow(at, rank, &v.state)
+			return
+		}
+		step := s.step(&v.state, c.call)
+		if !step.legal && rank == at.level && s.wasIdle(at) {
+			s.follow(at, rank, &v.state)
+			return
+		}
+		if !step.legal {
+			continue
+		}
+		if step.next.id == v.state.id && rank != at.level {
+			add(&v.idle, c.slot)
+			continue
+		}
+		s.follow(at, rank, &step.next)
+		return
+	}
+}
+
+// wasIdle reports whether the call of a visit's level could have been idle at an earlier visit, and notes that. A guess
+// passes over the reads in progress, so many of them find that their state is gone when they return.
+//
+// The visits between the two stay as they are, since some may have been widened without this knowledge.
+func (s *search[S]) wasIdle(at place) bool {
+	c, v := &s.certain[at.level], s.at(at)
+	for later := v; s.remembers(later.parent) && s.certain[later.parent.level].To >= c.From; later = s.at(later.parent) {
+		earlier := s.at(later.parent)
+		if earlier.state.id == later.state.id {
+			continue
+		}
+		if step := s.carefulStep(&earlier.state, c.call); step.legal && step.next.id == earlier.state.id {
+			add(&earlier.idle, c.slot)
+			add(&v.idle, c.slot)
+			return true
+		}
+	}
+	return false
+}
+
+// widen continues a visit with each legal certain call. The most promising one comes last.
+func (s *search[S]) widen(at place) {
+	v := s.at(at)
+	s.changes = s.changes[:0]
+	for rank := at.level; rank < s.end(); rank = s.nextOpen(rank, at.level) {
+		c := &s.certain[rank]
+		if has(&v.done, c.slot) {
+			continue
+		}
+		switch step := s.carefulStep(&v.state, c.call); {
+		case !step.legal:
+		case step.next.id == v.state.id:
+			add(&v.idle, c.slot)
+		case !s.hasUrgentTwin(v, c):
+			s.changes = append(s.changes, change{rank, step.next})
+		}
+	}
+	canPass, unchanged := has(&v.idle, s.certain[at.level].slot), v.state
+	for i := len(s.changes) - 1; i >= 0; i-- {
+		s.follow(at, s.changes[i].rank, &s.changes[i].next)
+	}
+	if canPass {
+		s.follow(at, at.level, &unchanged)
+	}
+}
+
+// hasUrgentTwin reports whether one of s.changes does the same as a call that returns later. Then only that twin needs
+// to be tried, since the two can swap their places in any order. An idle twin is no help, as it may need no place.
+func (s *search[S]) hasUrgentTwin(v *visit[S], later *certainCall) bool {
+	if s.AreTwins == nil {
+		return false
+	}
+	for i := range s.changes {
+		urgent := &s.certain[s.changes[i].rank]
+		if !has(&v.idle, urgent.slot) && s.AreTwins(int(urgent.call), int(later.call)) {
+			return true
+		}
+	}
+	return false
+}
+
+// follow enters the visit after a certain call.
+func (s *search[S]) follow(from place, rank int32, next *state) {
+	parent, c := s.at(from), &s.certain[rank]
+	v := visit[S]{state: *next, done: parent.done, idle: parent.idle, used: parent.used, hidden: parent.hidden, parent: from, via: c.call}
+	if next.id == parent.state.id && has(&parent.idle, c.slot) {
+		v.via = passes
+	}
+	if s.isGuessing && s.hasLate && !s.KeepsOrder && v.via != passes {
+		s.hideLateCall(from, &v)
+	}
+	add(&v.done, c.slot)
+	remove(&v.idle, c.slot)
+	level := from.level
+	for ; level < s.end() && has(&v.done, s.certain[level].slot); level++ {
+		remove(&v.done, s.certain[level].slot) // a later call gets this slot
+	}
+	s.arrive(level, &v)
+}
+
+// passes is visit.via if the level's call has returned, and was idle before.
+const passes = -1
+
+// tryOptional continues a visit with each of timeline.optional[from:to] that changes the state. An optional call that
+// changes nothing may as well never take effect. Of equal calls, the earliest is used first.
+func (s *search[S]) tryOptional(at place, from, to int) {
+	s.trying = s.optional[from:to]
+	defer func() { s.trying = nil }()
+	for i := from; i < to && s.goesOn(); i++ {
+		parent, o := s.at(at), &s.optional[i]
+		if parent.used.has(i) || o.twin >= 0 && !parent.used.has(int(o.twin)) {
+			continue
+		}
+		step := s.carefulStep(&parent.state, o.call)
+		if step.legal && step.next.id != parent.state.id {
+			s.arrive(at.level, &visit[S]{
+				state: step.next, done: parent.done, idle: parent.idle, used: parent.used.with(i), hidden: parent.hidden,
+				parent: at, via: o.call,
+			})
+		}
+	}
+}
+
+func (s *search[S]) arrive(level int32, v *visit[S]) {
+	if level == s.end() {
+		s.final, s.isComplete, s.deepest = *v, true, level
+		return
+	}
+	at, isNew := s.enter(level, v)
+	if !isNew {
+		return
+	}
+	if level > s.deepest {
+		s.deepest = level
+		s.tasks.advanced()
+	}
+	if !s.isSweeping {
+		s.tasks.push(at, guessing)
+	}
+	const visitsPerCheck = 1024
+	if s.entered%visitsPerCheck == 1 {
+		s.checkMemory()
+	}
+}

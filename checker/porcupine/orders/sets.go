@@ -1,0 +1,73 @@
+package orders
+
+import "slices"
+
+const wordBits = 64
+
+// A slotSet is a set of calls in progress, each of which has a slot of its own. Most histories need one word.
+type slotSet interface{ narrow | wide | widest }
+
+type (
+	narrow [1]uint64
+	wide   [8]uint64
+	widest [256]uint64
+)
+
+func has[S slotSet](set *S, slot uint32) bool {
+	return (*set)[slot/wordBits]&(1<<(slot%wordBits)) != 0
+}
+
+func add[S slotSet](set *S, slot uint32) { (*set)[slot/wordBits] |= 1 << (slot % wordBits) }
+
+func remove[S slotSet](set *S, slot uint32) { (*set)[slot/wordBits] &^= 1 << (slot % wordBits) }
+
+func isSubset[S slotSet](part, whole *S) bool {
+	for i := range len(*part) {
+		if (*part)[i]&^(*whole)[i] != 0 {
+			return false
+		}
+	}
+	return true
+}
+
+func hashOf[S slotSet](set *S) (hash uint64) {
+	for i := range len(*set) {
+		hash = mix(hash, (*set)[i])
+	}
+	return hash
+}
+
+// A usedSet has the optional calls that have taken effect, by their positions in timeline.optional. It never changes,
+// so many visits share it. nil is the empty set.
+type usedSet struct{ words []uint64 }
+
+func (u *usedSet) has(i int) bool {
+	return u != nil && i/wordBits < len(u.words) && u.words[i/wordBits]&(1<<(i%wordBits)) != 0
+}
+
+func (u *usedSet) with(i int) *usedSet {
+	var words []uint64
+	if u != nil {
+		words = slices.Clone(u.words)
+	}
+	if missing := i/wordBits + 1 - len(words); missing > 0 {
+		words = append(words, make([]uint64, missing)...)
+	}
+	words[i/wordBits] |= 1 << (i % wordBits)
+	return &usedSet{words}
+}
+
+func (u *usedSet) isSubsetOf(whole *usedSet) bool {
+	if u == nil || u == whole {
+		return true
+	}
+	if whole == nil || len(u.words) > len(whole.words) { // the last word is never 0
+		return false
+	}
+	for i, word := range slices.Backward(u.words) { // two sets mostly differ in their latest calls
+		if word&^whole.words[i] != 0 {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,223 @@
+package usermodel
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"runtime"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/history"
+)
+
+// This file checks operations with a porcupine.Model. They keep their Go values, which a history cannot hold.
+
+// A GoModel is a user's porcupine.Model, with what else is known about its operations.
+type GoModel struct {
+	porcupine.Model
+
+	// HasUnknown is set if the operations that return at Never have an unknown outcome, and so may have had no effect.
+	// Otherwise each operation takes effect, as in Porcupine.
+	HasUnknown bool
+	// Returns, if set, gives such an operation the output that it has in a state.
+	Returns func(state, input any) any
+	// Advice says what to add if the model does not tell what such an operation may have done.
+	Advice string
+}
+
+// Never is the return time of an operation with an unknown outcome.
+const Never = math.MaxInt64
+
+// GoOptions limit a check with a GoModel.
+type GoOptions struct {
+	checker.Budget
+
+	// Patience is how long the other parts may take once a part is illegal.
+	Patience time.Duration
+	// ConfirmsValid lets Porcupine repeat each legal order, which takes longer than finding it.
+	ConfirmsValid bool
+}
+
+// GoResult is the result of GoModel.Check.
+type GoResult struct {
+	// Parts are those that the search has finished, or has given up at a limit.
+	Parts []*Part
+	// Skipped counts the other parts.
+	Skipped int
+	// Err is set if the model has failed, which its author must correct.
+	Err error
+}
+
+// Check decides whether some operations are linearizable.
+func (m GoModel) Check(ctx context.Context, ops []porcupine.Operation, o GoOptions) (r GoResult) {
+	if m.Init == nil || m.Step == nil && m.StepContext == nil {
+		return GoResult{Err: errors.New("the model needs the functions Init and Step")}
+	}
+	if o.Time > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, o.Time)
+		defer cancel()
+	}
+	parts, err := m.partition(ops)
+	if err != nil {
+		return GoResult{Err: err}
+	}
+	return checkParts(ctx, parts, o)
+}
+
+// partition splits the operations with either of the model's functions for that.
+func (m *GoModel) partition(ops []porcupine.Operation) (parts []*Part, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("the model panics in Partition: %v", p)
+		}
+	}()
+	groups := [][]porcupine.Operation{ops}
+	switch {
+	case m.Partition != nil:
+		groups = m.Partition(ops)
+	case m.PartitionEvent != nil:
+		groups = m.partitionEvents(ops)
+	}
+	all := make([]Part, len(groups))
+	for i, group := range groups {
+		if len(group) > 0 {
+			all[i] = Part{Operations: group, model: m}
+			parts = append(parts, &all[i])
+		}
+	}
+	if len(parts) == 0 {
+		return nil, fmt.Errorf("the model's Partition has left none of the %d operations", len(ops))
+	}
+	return parts, nil
+}
+
+func (m *GoModel) partitionEvents(ops []porcupine.Operation) (groups [][]porcupine.Operation) {
+	events := make([]porcupine.Event, 0, 2*len(ops))
+	for i, op := range ops {
+		events = append(events,
+			porcupine.Event{ClientId: op.ClientId, Id: i, Kind: porcupine.CallEvent, Value: op.Input},
+			porcupine.Event{ClientId: op.ClientId, Id: i, Kind: porcupine.ReturnEvent, Value: op.Output})
+	}
+	for _, part := range m.PartitionEvent(events) {
+		var group []porcupine.Operation
+		for _, e := range part {
+			if e.Kind == porcupine.CallEvent {
+				group = append(group, ops[e.Id])
+			}
+		}
+		groups = append(groups, group)
+	}
+	return groups
+}
+
+const (
+	// If no part has ended for hardPartTime, another goroutine takes the next ones, up to spareWorkers of them. Otherwise
+	// a few hard parts could use up the time in which another would have been found illegal.
+	hardPartTime, spareWorkers = 100 * time.Millisecond, 8
+	// hangTime is how long a check waits for the model's steps after its limit on time.
+	hangTime = 500 * time.Millisecond
+)
+
+// checkParts decides the parts on all processors.
+func checkParts(ctx context.Context, parts []*Part, o GoOptions) GoResult {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	workers := min(len(parts), runtime.GOMAXPROCS(0))
+	mostWorkers := min(len(parts), workers+spareWorkers)
+	o.Memory /= int64(mostWorkers)
+	var taken atomic.Int64
+	ended := make(chan *Part, len(parts))
+	work := func() {
+		for i := int(taken.Add(1)) - 1; i < len(parts); i = int(taken.Add(1)) - 1 {
+			parts[i].decide(ctx, o, i == 0)
+			ended <- parts[i]
+		}
+	}
+	for range workers {
+		go work()
+	}
+	r := GoResult{Skipped: len(parts)}
+	ticker := time.NewTicker(hardPartTime)
+	defer ticker.Stop()
+	var end <-chan time.Time // of the wait for the other parts
+	for isStuck, limit := false, ctx.Done(); r.Skipped > 0 && r.Err == nil; {
+		select {
+		case part := <-ended:
+			r.Parts, r.Skipped, r.Err, isStuck = append(r.Parts, part), r.Skipped-1, part.err, false
+			if part.verdict == checker.Invalid && end == nil {
+				end = time.After(o.Patience)
+			}
+		case <-ticker.C:
+			if isStuck && workers < mostWorkers {
+				workers++
+				go work()
+			}
+			isStuck = true
+		case <-limit:
+			limit, end = nil, time.After(hangTime)
+		case <-end:
+			return r
+		}
+	}
+	return r
+}
+
+// Verdict returns the verdict on all parts.
+func (r GoResult) Verdict() checker.Verdict {
+	verdict := checker.Valid
+	if r.Skipped > 0 {
+		verdict = checker.Unknown
+	}
+	for _, part := range r.Parts {
+		verdict = checker.Merge(verdict, part.verdict)
+	}
+	if r.Err != nil { // no anomaly can be trusted
+		return checker.Unknown
+	}
+	return verdict
+}
+
+// FirstIllegal returns the part with the earliest violation, or nil if the verdict is not invalid.
+func (r GoResult) FirstIllegal() *Part {
+	if r.Verdict() != checker.Invalid {
+		return nil
+	}
+	return slices.MinFunc(r.Parts, byViolation)
+}
+
+func byViolation(a, b *Part) int { return cmp.Compare(a.violatedAt(), b.violatedAt()) }
+
+// Describe returns the result for a history that has the operations. `source` returns the position of an operation in h.
+// It gets only operations of witnesses.
+func (r GoResult) Describe(ctx context.Context, h *history.History, source func(part *Part, call int) int) (result checker.Result) {
+	defer func() {
+		if p := recover(); p != nil {
+			result = failed(h, fmt.Errorf("the model panics while it describes an operation or a state: %v", p))
+		}
+	}()
+	if r.Err != nil {
+		return failed(h, r.Err)
+	}
+	found, _ := checker.Find(ctx, h, engine, 0)
+	all := report{h: h, found: found, alone: aloneUntil(h), Detail: Detail{Keys: r.Skipped}, open: r.Skipped}
+	for _, part := range slices.SortedStableFunc(slices.Values(r.Parts), byViolation) {
+		t := partTeller{part, func(call int) int { return source(part, call) }}
+		key := ""
+		if part.witness != nil {
+			key = h.Keys()[h.KeyID(t.source(part.witness.Culprit))]
+		}
+		all.add(key, part.decision, t)
+	}
+	found.Detail = all.finish("use fewer clients at once, or give the model a Partition function")
+	result = found.Done()
+	result.Checker = Name
+	return result
+}

@@ -1,0 +1,209 @@
+package usermodel
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/porcupine/orders"
+	"github.com/faultline-dev/faultline/history"
+)
+
+// A Part is the operations that the model's Partition has put together, with what the search has found among them.
+type Part struct {
+	decision
+
+	Operations []porcupine.Operation
+
+	model *GoModel
+	// stepping is the operation whose step is in progress, or nil.
+	stepping *porcupine.Operation
+	// doubted is an operation with an unknown outcome that may have done more than the model has let it do, or nil. A
+	// failed search proves nothing then.
+	doubted *porcupine.Operation
+	// outputs is the result of someOutputs.
+	outputs []any
+	err     error
+}
+
+// Witness returns the witness of an illegal part, or nil.
+func (p *Part) Witness() *orders.Witness { return p.witness }
+
+func (p *Part) violatedAt() int64 {
+	if p.witness == nil {
+		return Never
+	}
+	return min(p.Operations[p.witness.Culprit].Return, Never-1)
+}
+
+// decide searches the part. One part also tries whether the model is fit for a search.
+func (p *Part) decide(ctx context.Context, o GoOptions, triesModel bool) {
+	defer func() {
+		switch cause := recover(); {
+		case cause == nil:
+		case p.stepping != nil:
+			p.err = fmt.Errorf("the model panics with the input %#v and the output %#v: %v", p.stepping.Input, p.stepping.Output, cause)
+		default:
+			p.err = fmt.Errorf("the model panics: %v", cause)
+		}
+	}()
+	if ctx.Err() != nil {
+		return
+	}
+	if triesModel {
+		if p.err = p.tryModel(ctx); p.err != nil {
+			return
+		}
+	}
+	problem := p.problem(ctx)
+	problem.KeepsOrder = o.ConfirmsValid
+	r := problem.Find(ctx, o.Memory)
+	if r.Verdict == checker.Invalid && p.doubted != nil {
+		culprit := p.Operations[problem.Witness(ctx, r).Culprit]
+		p.doubt = fmt.Sprintf("no order explains %s, but the model does not say what %s may have done, "+
+			"whose outcome is unknown. %s", p.model.Label(culprit), p.model.Label(*p.doubted), p.model.Advice)
+		return
+	}
+	if d := confirm(ctx, problem, r); d.doubt != disagreement || ctx.Err() == nil { // StepContext may refuse all steps then
+		p.decision = d
+	}
+}
+
+func (p *Part) problem(ctx context.Context) orders.Problem {
+	m := p.model
+	problem := orders.Problem{Init: m.Init(), Equal: m.Equal, Hash: m.Hash, Spans: make([]orders.Span, len(p.Operations))}
+	for i := range p.Operations {
+		op := &p.Operations[i]
+		problem.Spans[i] = orders.Span{From: time.Duration(op.Call), To: time.Duration(op.Return)}
+		if op.Return == Never && !m.HasUnknown {
+			problem.Spans[i].To = history.Forever - 1
+		}
+	}
+	problem.AreTwins = func(a, b int) bool {
+		x, y := &p.Operations[a], &p.Operations[b]
+		if sameInput, _ := orders.Compare(x.Input, y.Input); !sameInput {
+			return false
+		}
+		sameOutput, _ := orders.Compare(x.Output, y.Output)
+		return sameOutput
+	}
+	isEqual := problem.Equality()
+	problem.Step = func(state any, call int, _ orders.Upcoming) (any, bool) {
+		op := &p.Operations[call]
+		switch {
+		case !m.isUnknown(op):
+			return p.step(ctx, state, op, op.Output)
+		case m.Returns != nil:
+			return p.step(ctx, state, op, m.Returns(state, op.Input))
+		}
+		next, legal := p.step(ctx, state, op, op.Output)
+		if p.doubted == nil && (!legal || isEmpty(op.Output) && isEqual(state, next) && p.mayChange(ctx, state, op, isEqual)) {
+			p.doubted = op
+		}
+		return next, legal
+	}
+	return problem
+}
+
+func (m *GoModel) isUnknown(op *porcupine.Operation) bool { return op.Return == Never && m.HasUnknown }
+
+func (p *Part) step(ctx context.Context, state any, op *porcupine.Operation, output any) (next any, legal bool) {
+	p.stepping = op
+	if p.model.StepContext != nil {
+		legal, next = p.model.StepContext(ctx, state, op.Input, output)
+	} else {
+		legal, next = p.model.Step(state, op.Input, output)
+	}
+	p.stepping = nil
+	return next, legal
+}
+
+func isEmpty(output any) bool { return output == nil || reflect.ValueOf(output).IsZero() }
+
+// mayChange reports whether an operation changes a state with the output of some other operation. Its own empty output may
+// mean a failure to the model, as that of a compare-and-set does.
+func (p *Part) mayChange(ctx context.Context, state any, op *porcupine.Operation, isEqual func(a, b any) bool) bool {
+	changesWith := func(output any) (changes bool) {
+		defer func() { _ = recover() }() // the output may make no sense for this input
+		next, legal := p.step(ctx, state, op, output)
+		return legal && !isEqual(state, next)
+	}
+	if p.outputs == nil {
+		p.outputs = p.someOutputs()
+	}
+	return slices.ContainsFunc(p.outputs, func(output any) bool {
+		return reflect.TypeOf(output) == reflect.TypeOf(op.Output) && changesWith(output)
+	})
+}
+
+// someOutputs returns the first different outputs of the part.
+func (p *Part) someOutputs() (outputs []any) {
+	const enough = 32 // the outputs that tell success from failure are few and frequent
+	for i := 0; i < len(p.Operations) && len(outputs) < enough; i++ {
+		output := p.Operations[i].Output
+		if !slices.ContainsFunc(outputs, func(other any) bool { return reflect.DeepEqual(other, output) }) {
+			outputs = append(outputs, output)
+		}
+	}
+	return outputs
+}
+
+// Label returns the model's text for an operation.
+func (m *GoModel) Label(op porcupine.Operation) string {
+	switch {
+	case m.isUnknown(&op) && m.DescribeOperation == nil:
+		return checker.Short(Text(op.Input))
+	case m.DescribeOperation == nil:
+		return checker.Short(Text(op.Input) + " → " + Text(op.Output))
+	}
+	return checker.Short(m.DescribeOperation(op.Input, op.Output))
+}
+
+// Text returns a user's value with the names of its fields.
+func Text(value any) string { return fmt.Sprintf("%+v", value) }
+
+// partTeller implements teller.
+type partTeller struct {
+	*Part
+
+	sourceOf func(call int) int
+}
+
+func (t partTeller) source(call int) int { return t.sourceOf(call) }
+
+func (t partTeller) culprit(w *orders.Witness) string {
+	op := t.Operations[w.Culprit]
+	text := fmt.Sprintf("got %s for %s", checker.Short(Text(op.Output)), checker.Short(Text(op.Input)))
+	if t.model.DescribeOperation != nil {
+		text = "performed " + t.model.Label(op)
+	}
+	if t.model.Returns != nil {
+		return text + ", where the model returns " + checker.Short(Text(t.model.Returns(w.Before, op.Input)))
+	}
+	return text + ", which the model does not allow in the state " + checker.Short(t.states(w.Before)[0])
+}
+
+func (t partTeller) states(all ...any) (texts []string) {
+	describe := t.model.DescribeState
+	if describe == nil {
+		describe = Text
+	}
+	for _, state := range all {
+		texts = append(texts, describe(state))
+	}
+	return texts
+}
+
+func (t partTeller) labels(w *orders.Witness) (texts []string) {
+	for _, c := range w.Calls {
+		texts = append(texts, t.model.Label(t.Operations[c.Call]))
+	}
+	return texts
+}
+
+func (partTeller) remark(*orders.Witness) string { return "" }
