@@ -96,7 +96,7 @@ func (c *Cluster) inject(kind string, nodes []string, f fault) (revert func()) {
 	what := kind + " of " + strings.Join(nodes, ", ")
 	id := fmt.Sprint("test-", c.injected.Add(1))
 	c.active.Add(1)
-	ended := testfaults.Begin(c.tb, what)
+	ended := testfaults.Begin(c.tb, kind, nodes...)
 	var reverted atomic.Bool
 	revert = func() {
 		c.tb.Helper()

@@ -79,10 +79,14 @@ func (c Cluster) felt(run faultline.Run) error {
 		return err
 	}
 	noticed := map[string]bool{"partition": c.Reaches != nil}
+	usual := map[string]bool{} // errors that need no fault, such as conflicts
+	for i := 0; i < h.Len() && len(run.Faults) > 0 && h.Done(i) < run.Faults[0].Start; i++ {
+		usual[h.Error(i)] = true
+	}
 	for _, f := range run.Faults {
 		for i := 0; i < h.Len() && !noticed[f.Fault]; i++ {
 			op := h.Operation(i)
-			refused := op.Type == history.Fail && op.F != "cas" // a compare-and-set also fails without faults
+			refused := op.Type == history.Fail && op.F != "cas" && !usual[op.Error] // a compare-and-set also fails without faults
 			noticed[f.Fault] = (refused || op.Type == history.Info) && op.Invoke <= f.End && op.Done >= f.Start
 		}
 	}

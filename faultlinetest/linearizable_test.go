@@ -12,9 +12,11 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/faultlinetest"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/testfaults"
+	"github.com/faultline-dev/faultline/internal/tests/usermodels"
 )
 
 type (
@@ -64,7 +66,7 @@ func TestLinearizable(t *testing.T) {
 		want  string
 	}{
 		"two keys":            {[]step{put, {input{"get", "y", 0}, output{0}, nil}, get(1)}, "^$"},
-		"stale":               {[]step{put, maybe("get"), get(0), get(1)}, `^not lin.*process 2[^\n]*← cannot come next`},
+		"stale":               {[]step{put, maybe("get"), get(0), get(1)}, `^not lin.*client 2[^\n]*← cannot come next`},
 		"wrong at once":       {[]step{get(7)}, "^not linearizable"},
 		"unknown, late":       {[]step{put, maybe("put"), get(1), get(2)}, "^$"},
 		"unknown, never":      {[]step{put, maybe("add"), get(1)}, "^$"},
@@ -109,19 +111,131 @@ func TestAFailureShowsTheHolderTheStateAndTheFault(t *testing.T) {
 		for range 10 {
 			acquire("bob", false)
 		}
-		restart := testfaults.Begin(t, "kill of n1")
+		restart := testfaults.Begin(t, "kill", "n1")
 		time.Sleep(time.Second)
 		restart()
 		acquire("bob", true)
 		time.Sleep(time.Second)
-		testfaults.Begin(t, "pause of n2")
+		testfaults.Begin(t, "pause", "n2")
 		r := &recorder{TB: t}
 		faultlinetest.Linearizable(r, rec, lock)
 		got := strings.Join(r.errors, "\n")
-		want := `(?s)ann → true[^\n]*← since this one.*….*bob → true[^\n]*← cannot come next\n.*state before it: ann\n` +
+		want := `(?s)does not allow in the state ann\..*\n  client 0  acquire ann → true[^\n]*\n[^\n]*bob → true[^\n]*← cannot come next\n` +
 			`.*kill of n1  11.000 s – 12.000 s\nRepeat: go test .*Report: `
 		if !regexp.MustCompile(want).MatchString(got) {
 			t.Errorf("got:\n%s\nwant %s", got, want)
+		}
+	})
+}
+
+func failureOf(t *testing.T, check func(testing.TB)) string {
+	t.Helper()
+	r := &recorder{TB: t}
+	check(r)
+	return strings.Join(r.errors, "\n")
+}
+
+func TestAWorkerKeepsItsNumberAfterATimeout(t *testing.T) {
+	rec := history.NewRecorder()
+	rec.Invoke(5, "put", "k", 1).Return(0, errors.New("timeout"))
+	rec.Invoke(5, "take", "k", 1).Return(9, nil)
+	model := porcupine.Model{Init: func() any { return 0 }, Step: func(s, _, out any) (bool, any) { return out != 9, s }}
+	got := failureOf(t, func(tb testing.TB) { tb.Helper(); faultlinetest.Linearizable(tb, rec, model) })
+	if want := `(?s)^not linearizable: client 5 .*client 5  put 1 \(outcome unknown\).*client 5  take 1 → 9`; !regexp.MustCompile(want).MatchString(got) {
+		t.Errorf("got:\n%s\nwant %s", got, want)
+	}
+}
+
+// The model takes the zero output of the timeout for a swap that has failed. But the swap may have succeeded.
+func TestAnEmptyOutputThatMeansFailureProvesNothing(t *testing.T) {
+	swaps := porcupine.Model{Init: func() any { return 0 }, Step: func(state, from, swapped any) (bool, any) {
+		if swapped == true {
+			return state == from, from.(int) + 1
+		}
+		return true, state
+	}}
+	synctest.Test(t, func(t *testing.T) {
+		rec := history.NewRecorder()
+		for from, err := range []error{nil, errors.New("timeout"), nil} {
+			rec.Invoke(0, "swap", "", from).Return(err == nil, err)
+			time.Sleep(time.Millisecond)
+		}
+		got := failureOf(t, func(tb testing.TB) { tb.Helper(); faultlinetest.Linearizable(tb, rec, swaps) })
+		if !strings.HasPrefix(got, "inconclusive") || !strings.Contains(got, "what 1 may have done") {
+			t.Errorf("got %s", got)
+		}
+	})
+}
+
+func TestCheckOperationsAgreesWithPorcupine(t *testing.T) {
+	for _, s := range usermodels.All() {
+		for seed := range uint64(6) {
+			shape := usermodels.Shape{Operations: 200, Clients: 4, Seed: seed, Wrong: seed%2 == 1}
+			if s.UnknownOutput != nil && seed >= 2 {
+				shape.Unknown = 0.02
+			}
+			ops := s.History(shape)
+			got := failureOf(t, func(tb testing.TB) { tb.Helper(); faultlinetest.CheckOperations(tb, s.Model, ops) })
+			want := `^$`
+			if !porcupine.CheckOperations(s.Model, ops) {
+				want = `(?s)^not linearizable: client \d+ performed .*← cannot come next.*Report: \S+index.html$`
+			}
+			if !regexp.MustCompile(want).MatchString(got) {
+				t.Errorf("%s, %+v: got\n%s\nwant %s", s.Name, shape, got, want)
+			}
+		}
+	}
+}
+
+func TestUnfitOperationsAndModelsAreInconclusive(t *testing.T) {
+	var ops []porcupine.Operation
+	for i := range int64(20) {
+		ops = append(ops, porcupine.Operation{Input: int(i), Call: 2 * i, Return: 2*i + 1})
+	}
+	stepping := func(init func() any, step func(state any, in int) any) porcupine.Model {
+		return porcupine.Model{Init: init, Step: func(state, in, _ any) (bool, any) { return true, step(state, in.(int)) }}
+	}
+	inPlace := stepping(func() any { return map[int]bool{} }, func(state any, in int) any {
+		state.(map[int]bool)[in] = true
+		return state
+	})
+	appending := stepping(func() any { return []int{} }, func(state any, in int) any { return append(state.([]int), in) })
+	dropping := counters
+	dropping.Partition = func([]porcupine.Operation) [][]porcupine.Operation { return nil }
+	for _, test := range []struct {
+		model porcupine.Model
+		ops   []porcupine.Operation
+		want  string
+	}{
+		{inPlace, ops, "copy a map or a slice"},
+		{appending, ops, "copy a map or a slice"},
+		{dropping, ops, "Partition has left none of the 20 operations"},
+		{counters, ops, "panics in Partition"},
+		{porcupine.Model{}, ops, "needs the functions Init and Step"},
+		{counters, nil, "has no operations"},
+		{counters, []porcupine.Operation{{Call: 5}}, "operation 0 has the Return 0, which is before its Call 5"},
+	} {
+		got := failureOf(t, func(tb testing.TB) { tb.Helper(); faultlinetest.CheckOperations(tb, test.model, test.ops) })
+		if !strings.HasPrefix(got, "inconclusive: ") || !strings.Contains(got, test.want) {
+			t.Errorf("got %q; want %q", got, test.want)
+		}
+	}
+}
+
+func TestAModelThatHangsEndsAtTheTimeLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		release := make(chan struct{})
+		defer close(release)
+		hanging := porcupine.Model{Init: func() any { return 0 }, Step: func(state, _, _ any) (bool, any) {
+			<-release
+			return true, state
+		}}
+		got := failureOf(t, func(tb testing.TB) {
+			tb.Helper()
+			faultlinetest.CheckOperations(tb, hanging, []porcupine.Operation{{}})
+		})
+		if !strings.HasPrefix(got, "inconclusive: ") || !strings.Contains(got, checker.TimeLimit) {
+			t.Errorf("got %q", got)
 		}
 	})
 }

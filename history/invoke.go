@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"reflect"
+	"strconv"
 	"time"
 
 	"github.com/faultline-dev/faultline/history/internal/syntax"
@@ -27,7 +29,7 @@ type Invocation struct {
 	r        *Recorder
 	lane     *Lane
 	event    Event
-	given    *Operation
+	given    *Given
 	returned bool
 }
 
@@ -49,16 +51,16 @@ func (r *Recorder) Invoke(worker int, f, key string, value any) *Invocation {
 		r.workers[worker] = l
 	}
 	if l.open { // the outcome of the previous operation is unknown: continue as a new process
-		for r.processes[l.process] {
+		for _, isUsed := r.processes[l.process]; isUsed; _, isUsed = r.processes[l.process] {
 			l.process += nextProcess
 		}
-		r.processes[l.process] = true
+		r.processes[l.process] = worker
 	}
 	l.open = true
 	e := Event{Process: l.process, F: f, Key: key, Value: jsonValue(value)}
 	r.lanesMu.Unlock()
 	e = l.Record(e)
-	return &Invocation{r: r, lane: l, event: e, given: r.keep(e, value)}
+	return &Invocation{r: r, lane: l, event: e, given: r.keep(worker, e, value)}
 }
 
 // Return records the outcome of the operation. If err is nil, the operation succeeded and returned
@@ -84,7 +86,8 @@ func (i *Invocation) Return(value any, err error) {
 	}
 }
 
-// History returns what was recorded so far. The Recorder must come from NewRecorder.
+// History returns what was recorded so far, and calls worker 3 "client 3" in explanations.
+// The Recorder must come from NewRecorder.
 func (r *Recorder) History() *History {
 	for last := r.last(); r.clock() <= last; { // Flush writes only events from before the current time
 		time.Sleep(time.Microsecond) //nolint:forbidigo // see NewRecorder
@@ -96,7 +99,10 @@ func (r *Recorder) History() *History {
 	if err = errors.Join(err, invalid); err != nil {
 		panic(err) // more than 256 kinds of operations, or a value that is nested too deeply
 	}
-	return h
+	r.lanesMu.Lock()
+	defer r.lanesMu.Unlock()
+	workers := maps.Clone(r.processes)
+	return h.WithNames(func(p Process) string { return "client " + strconv.Itoa(workers[p]) })
 }
 
 // last returns the time of the last event.

@@ -28,12 +28,12 @@ type Recorder struct {
 
 	lanesMu sync.Mutex
 	lanes   []*Lane
-	// workers contains the lane of each worker, and processes contains all process numbers used so
-	// far. Only Invoke uses these two fields.
+	// workers contains the lane of each worker, and processes contains the worker of each process so
+	// far. Only Invoke adds to these two fields.
 	workers   map[int]*Lane
-	processes map[Process]bool
-	// given is for Operations. It stays empty unless the history is kept in memory.
-	given    []*Operation
+	processes map[Process]int
+	// given stays empty unless the history is kept in memory.
+	given    []*Given
 	inMemory bool
 
 	mu      sync.Mutex // held while writing
@@ -57,7 +57,7 @@ type place struct {
 // are only passed to the Tee callback. clock must return the time since the start of the run, and
 // never run backwards.
 func RecordTo(w io.Writer, clock func() time.Duration) *Recorder {
-	r := &Recorder{clock: clock, workers: map[int]*Lane{}, processes: map[Process]bool{}}
+	r := &Recorder{clock: clock, workers: map[int]*Lane{}, processes: map[Process]int{}}
 	if w != io.Discard {
 		r.w = NewWriter(w)
 	}

@@ -104,6 +104,8 @@ func nextStep(r rundir.Results, found experiments.Summary) string {
 		return join("Omit `--bug` to test the store without the planted bug.", causes)
 	case r.Client != "" && traits.OfWorkload(r.Workload).Scenarios:
 		return join("`faultline hunt --client` looks for the request at which your program fails.", causes)
+	case r.Client == "" && traits.OfWorkload(r.Workload).ProgramJudges: // only the Go test has the model
+		return join("Fix the bug, or the model if it promises too much.", causes)
 	case found.Command != "":
 		return join("Fix the bug or report it. To find the commit that has caused it, give the smallest command to `git bisect run`.", causes)
 	case len(found.Sentences) > 0:

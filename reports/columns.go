@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"html"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
@@ -111,12 +112,17 @@ func writePacked(out io.Writer, attributes string, fill func(io.Writer) error) e
 // pack compresses what fill writes, and writes it in base64. The function unpack in viewer.js reverses that.
 func pack(out io.Writer, fill func(io.Writer) error) error {
 	b64 := base64.NewEncoder(base64.StdEncoding, out)
-	z, err := flate.NewWriter(b64, flate.DefaultCompression)
-	if err != nil {
-		return err
-	}
+	z, _ := compressors.Get().(*flate.Writer)
+	defer compressors.Put(z)
+	z.Reset(b64)
 	return errors.Join(fill(z), z.Close(), b64.Close())
 }
+
+// compressors are reused, since each has a megabyte, and a page needs several.
+var compressors = sync.Pool{New: func() any { //nolint:gochecknoglobals // holds no state
+	z, _ := flate.NewWriter(nil, flate.DefaultCompression) // it fails only for an unknown level
+	return z
+}}
 
 func (c *columnWriter) write(w io.Writer) error {
 	c.w = bufio.NewWriterSize(w, 1<<16)

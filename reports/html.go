@@ -10,6 +10,7 @@ import (
 	"io"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -187,9 +188,10 @@ func writeHTML(w io.Writer, s Source) error {
 	return errors.Join(t.ExecuteTemplate(out, "tail", p), out.Flush())
 }
 
-func pageTemplate() *template.Template {
+// pageTemplate is parsed once, since that takes longer than filling in the page of a small history.
+var pageTemplate = sync.OnceValue(func() *template.Template { //nolint:gochecknoglobals // never changes
 	return template.Must(template.New("index").Parse(indexTemplate + workloadTemplate + storyTemplate + accountTemplate + reach.Template))
-}
+})
 
 func newPage(s Source) *page {
 	x := newReport(s)

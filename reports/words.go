@@ -211,10 +211,16 @@ func value(v any) string {
 	if e, ok := v.(excerpt); ok {
 		return plain.Clip(string(e), maxExcerpt)
 	}
-	if s, ok := v.(string); ok && s != "" && !strings.ContainsFunc(s, func(r rune) bool { return r <= ' ' || r == '"' || r == 0x7f }) {
+	if s, ok := v.(string); ok && isBare(s) {
 		return plain.Clip(s, maxValue)
 	}
 	return plain.Clip(compact(v), maxValue)
+}
+
+// isBare reports whether a text needs no quotes: it is one word, or a Go struct such as {Key:k1 N:2}.
+func isBare(s string) bool {
+	isStruct := strings.HasPrefix(strings.TrimPrefix(s, "&"), "{") && strings.HasSuffix(s, "}")
+	return s != "" && !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r == ' ' && !isStruct || r == '"' || r == 0x7f })
 }
 
 // compact formats v as JSON in one line, without escaping < and >.

@@ -206,8 +206,8 @@ func New(o Options) checker.Checker {
 		} else if m.d.Uncompared != nil && o.Declared == nil {
 			r.Notes = []string{m.uncomparedNote()}
 		} else if o.Declared != nil && !o.Declared.Final {
-			r.Notes = []string{`the workload has no "final" operation, so data that were lost after the last ` +
-				"operation on their key would go unnoticed"}
+			r.Notes = []string{"no operation reads each key at the end of the run, so data that were lost after the last " +
+				`operation on their key would go unnoticed; name such reads in "final", or in Reads of a Go test`}
 		}
 		if ctx.Err() != nil {
 			return checker.Result{Reason: checker.TimeLimit}

@@ -1,8 +1,12 @@
 package linear
 
 import (
+	"errors"
 	"math/rand/v2"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/checkertest"
@@ -50,4 +54,28 @@ func TestOwnModels(t *testing.T) {
 			t.Errorf("%s: too few of one kind: %v", name, verdicts)
 		}
 	}
+}
+
+func TestTheWitnessOfAnOwnModelHasTheResultTheStateAndFewOperations(t *testing.T) {
+	bucket := model.New("bucket", 20, func(left int, op history.Operation) (int, bool) {
+		if op.F == "refill" {
+			return 20, true
+		}
+		return left - 1, op.Returned(left - 1)
+	})
+	synctest.Test(t, func(t *testing.T) {
+		rec := history.NewRecorder()
+		rec.Invoke(5, "refill", "k", nil).Return(nil, errors.New("timeout"))
+		for range 50 {
+			rec.Invoke(5, "take", "k", 1).Return(19, nil)
+			time.Sleep(time.Millisecond)
+			rec.Invoke(5, "refill", "k", nil).Return(nil, nil)
+		}
+		rec.Invoke(5, "take", "k", 1).Return(7, nil)
+		r := Check(t.Context(), rec.History(), bucket)
+		const want = "client 5 did take 1 and got 7 at 0.050 s, which the model does not allow in the state 20."
+		if r.Verdict != checker.Invalid || !strings.HasPrefix(r.Anomalies[0].Explain, want) || len(r.Anomalies[0].Ops) != 2 {
+			t.Errorf("got %v with %v", r, r.Anomalies)
+		}
+	})
 }

@@ -43,7 +43,7 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	program := client.Program()
 	ops := &deck{program: program, batch: program.First}
 	w := &workloads.Instance{
-		Main:      &solo{rest: mainOf(ops, p), worker: nobody},
+		Main:      ops.source().Main(p),
 		Perform:   perform,
 		Pure:      func(op history.Event) bool { return program.OnlyReads(op.F) },
 		Sometimes: kindsOf(program.First.Ops),

@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -18,7 +19,7 @@ const (
 	laterOps = 20_000
 	// drawTimeout limits that start and its answers.
 	drawTimeout = time.Minute
-	// unknownPerKey is the number of unknown outcomes after which a key is replaced. Each can double Porcupine's work.
+	// unknownPerKey is the number of unknown outcomes after which a key is replaced. Each can double the search's work.
 	unknownPerKey = 6
 	// At the beginning, one client performs soloOps operations alone, for at most soloTime. An anomaly among them
 	// shows that the model does not fit the store.
@@ -73,25 +74,47 @@ func (d *deck) failure() error {
 	return d.err
 }
 
-func mainOf(ops *deck, p workloads.Params) generator.Generator {
-	if !ops.program.ByKey {
-		return generator.Keys(1, func(int) generator.Generator {
-			return share{ops: ops, end: math.MaxInt, tolerates: math.MaxInt}
-		})
+// A Source has the operations of a user.
+type Source struct {
+	// Draw returns the operation with a number, or false if it is not ready yet. key is "" unless ByKey is set.
+	Draw func(c generator.Context, number int, key string) (history.Event, bool)
+	// ByKey is set if operations on different keys never affect each other. IsSearched is set if a sequential model
+	// judges them.
+	ByKey, IsSearched bool
+}
+
+// Main returns the generator of a run's main phase.
+func (s Source) Main(p workloads.Params) generator.Generator {
+	all := share{Source: &s, end: math.MaxInt, tolerates: math.MaxInt}
+	if !s.ByKey {
+		return &solo{rest: all, worker: nobody}
+	}
+	if s.IsSearched {
+		all.tolerates = unknownPerKey
 	}
 	perKey := p.Options.Int("ops-per-key")
-	return generator.Keys(p.Keys, func(key int) generator.Generator {
-		s := share{ops: ops, next: key * perKey, end: (key + 1) * perKey, tolerates: math.MaxInt}
-		if ops.program.Check == declared.ByModel {
-			s.tolerates = unknownPerKey
-		}
-		return s
-	})
+	return &solo{worker: nobody, rest: generator.Keys(p.Keys, func(key int) generator.Generator {
+		own := all
+		own.key, own.next, own.end = generator.KeyName(key), key*perKey, (key+1)*perKey
+		return own
+	})}
+}
+
+func (d *deck) source() Source {
+	return Source{
+		ByKey: d.program.ByKey, IsSearched: d.program.Check == declared.ByModel,
+		Draw: func(_ generator.Context, number int, key string) (history.Event, bool) {
+			op, drawn := d.at(number)
+			return history.Event{F: op.F, Key: cmp.Or(key, generator.KeyName(0)), Value: op.Argument}, drawn
+		},
+	}
 }
 
 // A share generates the operations of one key.
 type share struct {
-	ops       *deck
+	*Source
+
+	key       string
 	next, end int
 	tolerates int // further unknown outcomes
 }
@@ -101,12 +124,12 @@ func (s share) Next(c generator.Context) (generator.Step, generator.Generator) {
 	if s.next == s.end || s.tolerates <= 0 {
 		return generator.Step{Kind: generator.Done}, s
 	}
-	op, drawn := s.ops.at(s.next)
+	op, drawn := s.Draw(c, s.next, s.key)
 	if !drawn {
 		return generator.Step{Kind: generator.Wait}, s
 	}
 	s.next++
-	return generator.Step{Kind: generator.Do, Op: history.Event{F: op.F, Value: op.Argument}, At: c.Now}, s
+	return generator.Step{Kind: generator.Do, Op: op, At: c.Now}, s
 }
 
 // Update implements generator.Generator.

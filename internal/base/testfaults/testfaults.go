@@ -11,8 +11,9 @@ import (
 
 // A Fault is one fault of a test.
 type Fault struct {
-	// What is a text such as "kill of n1".
-	What string
+	// Kind is a word such as "kill", and Nodes are its targets.
+	Kind  string
+	Nodes []string
 	// End is zero while the fault lasts.
 	Start, End time.Time
 
@@ -31,8 +32,8 @@ var noted struct { //nolint:gochecknoglobals // see the package comment
 }
 
 // Begin notes that a fault starts now. The fault is forgotten at the end of the test.
-func Begin(t Test, what string) (end func()) {
-	f := &Fault{What: what, Start: time.Now(), test: t.Name()}
+func Begin(t Test, kind string, nodes ...string) (end func()) {
+	f := &Fault{Kind: kind, Nodes: nodes, Start: time.Now(), test: t.Name()}
 	t.Cleanup(func() {
 		noted.Lock()
 		defer noted.Unlock()

@@ -1,0 +1,31 @@
+package faultlinetc
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/faultlinetest"
+)
+
+// Test runs clients of an object under random faults, checks their history with the object's model, and reports like
+// [Cluster.Check]. Connect gets the result of [Cluster.Addr] for each container and the object's Port.
+func (c *Cluster) Test[C, I, O any](tb testing.TB, o faultlinetest.Object[C, I, O]) faultline.Run {
+	tb.Helper()
+	if o.Port == 0 {
+		o.Port = c.onlyPort(tb)
+	}
+	system, workload, err := o.Parts()
+	must(tb, err)
+	return c.Check(tb, system, workload, o.Test)
+}
+
+// onlyPort returns the TCP port that the containers expose.
+func (c *Cluster) onlyPort(tb testing.TB) int {
+	tb.Helper()
+	ports := c.adopted.ExposedPorts()
+	if len(ports) != 1 {
+		must(tb, fmt.Errorf("the containers expose the TCP ports %v; set Object.Port to the one for clients", ports))
+	}
+	return ports[0]
+}

@@ -1,0 +1,111 @@
+package objects
+
+import (
+	cryptorand "crypto/rand"
+	"math/rand/v2"
+	"strings"
+	"sync"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/usermodel"
+	"github.com/faultline-dev/faultline/history"
+)
+
+// Draw is the part of a faultlinetest.Draw that faultline reads again.
+type Draw struct {
+	Rand   *rand.Rand
+	Client int
+
+	inputs  *inputs
+	key     string
+	usesKey bool
+}
+
+// Key implements faultlinetest.Draw.Key.
+func (d *Draw) Key() string {
+	d.usesKey = true
+	return d.key + d.inputs.suffix
+}
+
+// Unique implements faultlinetest.Draw.Unique.
+func (d *Draw) Unique() int {
+	d.inputs.unique++
+	return d.inputs.unique
+}
+
+// inputs draws the inputs of operations, and finds them again by their text, which is all that a history can hold.
+type inputs struct {
+	next func(*Draw) any
+	// suffix sets the keys apart from those of earlier runs on the same nodes.
+	suffix string
+	// haveKeys is set if the inputs use Draw.Key.
+	haveKeys bool
+
+	mu     sync.Mutex // also held while the user draws
+	unique int
+	// byLabel has the latest input with each label. An earlier one with the same label is no better as a random choice.
+	byLabel map[label]any
+}
+
+// trialDraws is enough to meet each kind of operation that has a share of a few percent.
+const trialDraws = 200
+
+func (in *inputs) prepare(next func(*Draw) any) {
+	const suffixLength = 4 // one of a million
+	in.next, in.byLabel = next, map[label]any{}
+	in.suffix = "-" + strings.ToLower(cryptorand.Text()[:suffixLength])
+	d := &Draw{Rand: rand.New(rand.NewPCG(0, 0)), inputs: in}
+	for range trialDraws {
+		next(d)
+	}
+	in.haveKeys, in.unique = d.usesKey, 0
+}
+
+func (in *inputs) draw(random *rand.Rand, client int, key string) any {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.next(&Draw{Rand: random, Client: client, inputs: in, key: key})
+}
+
+// The names of operations in the history.
+const (
+	callName  = "call"
+	queryName = "query" // only reads
+)
+
+// A label is an input as the history shows it. A String method may leave out the key, or what tells a read from a write.
+type label struct{ name, key, text string }
+
+// invocation returns the event for an input.
+func (o *Object) invocation(input any, key string) history.Event {
+	l := label{callName, key, checker.Short(usermodel.Text(input))}
+	if o.Reads != nil && o.Reads(input) {
+		l.name = queryName
+	}
+	o.inputs.mu.Lock()
+	defer o.inputs.mu.Unlock()
+	o.inputs.byLabel[l] = input
+	return history.Event{F: l.name, Key: key, Value: l.text}
+}
+
+// of returns the input of an invocation. The runner may have put a prefix before its key.
+func (in *inputs) of(op history.Event) any {
+	text, _ := op.Value.(string)
+	key := ""
+	if in.haveKeys {
+		key = op.Key[strings.LastIndex(op.Key, "k"):]
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.byLabel[label{op.F, key, text}]
+}
+
+// drawRead returns an input that only reads a key, if it finds one.
+func (o *Object) drawRead(random *rand.Rand, key string) (_ any, found bool) {
+	for try := 0; try < trialDraws && o.Reads != nil; try++ {
+		if input := o.inputs.draw(random, 0, key); o.Reads(input) {
+			return input, true
+		}
+	}
+	return nil, false
+}

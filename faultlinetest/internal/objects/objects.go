@@ -1,0 +1,102 @@
+// Package objects turns a faultlinetest.Object into a system and a workload for the ordinary runner.
+package objects
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"reflect"
+	"regexp"
+	"strings"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/workloads"
+	"github.com/faultline-dev/faultline/workloads/custom"
+)
+
+// Object has the fields of a faultlinetest.Object, without their types. NoEffect, Reads and Returns may be nil.
+type Object struct {
+	Name     string
+	Connect  func(ctx context.Context, address string) (any, error)
+	Next     func(*Draw) any
+	Do       func(ctx context.Context, client, input any) (any, error)
+	Model    porcupine.Model
+	NoEffect func(error) bool
+	Reads    func(input any) bool
+	Returns  func(state, input any) any
+	Port     int
+
+	inputs  inputs
+	journal journal
+}
+
+// NameOf returns what reports call an object whose clients have the type C, such as "limiter".
+func NameOf[C any]() string {
+	t := reflect.TypeFor[C]()
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	return cmp.Or(strings.ToLower(firstWord.FindString(t.Name())), "object")
+}
+
+var firstWord = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9]*`)
+
+const port = "client"
+
+// Parts returns the system and the workload for one run.
+func (o *Object) Parts() (clients.System, workloads.Workload, error) {
+	system := clients.System{
+		Name: o.Name, Ports: []cluster.Port{{Name: port, Number: o.Port}},
+		Methods: func() any { return session{} }, Open: o.open, Ready: o.ready,
+	}
+	// The runner would warn of keys with its own prefix, which the object's keys do not have.
+	system.Admin.Clean = func(context.Context, clients.Target, string) error { return nil }
+	workload := custom.Workload()
+	workload.New = o.instance
+	if o.Model.Init == nil || o.Model.Step == nil && o.Model.StepContext == nil {
+		return system, workload, errors.New("the Model of an Object needs the functions Init and Step")
+	}
+	o.inputs.prepare(o.Next)
+	return system, workload, nil
+}
+
+// A session is a client of the user.
+type session struct{ client any }
+
+// Close implements clients.Client.
+func (s session) Close() error {
+	switch closer := s.client.(type) {
+	case io.Closer:
+		return closer.Close()
+	case interface{ Close() }:
+		closer.Close()
+	}
+	return nil
+}
+
+func (o *Object) open(ctx context.Context, t clients.Target) (clients.Client, error) {
+	client, err := o.Connect(ctx, t.Node.Ports[port])
+	if err != nil {
+		return nil, history.Definite(err)
+	}
+	return session{client}, nil
+}
+
+// ready connects to a node, and reads there if it can. Any other operation would change the state behind the model's back.
+func (o *Object) ready(ctx context.Context, t clients.Target) error {
+	client, err := o.Connect(ctx, t.Node.Ports[port])
+	if err != nil {
+		return err
+	}
+	defer session{client}.Close() //nolint:errcheck // it has answered
+	if read, found := o.drawRead(rand.New(rand.NewPCG(0, 0)), "ready"); found {
+		_, err = o.Do(ctx, client, read)
+	}
+	return err
+}

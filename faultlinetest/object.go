@@ -1,0 +1,101 @@
+package faultlinetest
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/faultlinetest/internal/objects"
+	"github.com/faultline-dev/faultline/workloads"
+)
+
+// An Object is code of yours that must be linearizable, with its model. C is the type of its clients. I and O are the
+// types of an operation's input and output, as the model gets them. The first four fields are required.
+type Object[C, I, O any] struct {
+	// Connect returns a client for the node at an address. Faultline closes the client if it has a method Close, and
+	// connects again after each unknown outcome.
+	Connect func(ctx context.Context, address string) (C, error)
+	// Next draws an operation. Faultline calls it from one goroutine at a time, and may discard the result.
+	Next func(d Draw) I
+	// Do performs an operation once, and returns when ctx is done at the latest. After an error, the outcome is unknown:
+	// the operation may take effect at any later time, or never.
+	Do    func(client C, ctx context.Context, input I) (O, error)
+	Model porcupine.Model
+
+	// NoEffect reports whether an error of Do proves that the operation has had no effect, and never will.
+	NoEffect func(err error) bool
+	// Reads reports whether an operation never changes the state. If it fails, the model does not get it. Such operations
+	// also read each key at each node when the faults are over.
+	Reads func(input I) bool
+	// Returns gives the output that an operation has in a state of the model. The model gets that output if the outcome
+	// is unknown. Without Returns, it gets the output that Do has returned together with the error.
+	Returns func(state any, input I) O
+
+	// Port is where a container's server listens. It is needed unless the container exposes exactly one TCP port.
+	Port int
+	// Test has further settings, such as Nemesis, Time and Rate.
+	Test faultline.Test
+}
+
+// A Draw has what [Object.Next] needs. The seed of the test determines its random numbers.
+type Draw struct {
+	*rand.Rand
+
+	// Client is the number of the client that will perform the operation, from 0.
+	Client int
+
+	own *objects.Draw
+}
+
+// Key returns the name of the thing that the operation should work on. No earlier run has used it. Faultline keeps a few
+// keys in use at a time, and replaces each after some operations, which keeps the search short. So give the model a
+// Partition by that key.
+func (d Draw) Key() string { return d.own.Key() }
+
+// Unique returns a positive number that no other operation of the run has. If each write has its own value, a stale read
+// cannot look like a right one.
+func (d Draw) Unique() int { return d.own.Unique() }
+
+// Parts returns the object as a system and a workload, for a [faultline.Lab] of your own. They serve one run.
+func (o Object[C, I, O]) Parts() (clients.System, workloads.Workload, error) {
+	if o.Connect == nil || o.Next == nil || o.Do == nil {
+		return clients.System{}, workloads.Workload{}, errors.New("an Object needs Connect, Next, Do and Model")
+	}
+	plain := &objects.Object{
+		Name: objects.NameOf[C](), Model: o.Model, NoEffect: o.NoEffect, Port: o.Port,
+		Connect: func(ctx context.Context, address string) (any, error) { return o.Connect(ctx, address) },
+		Next:    func(d *objects.Draw) any { return o.Next(Draw{Rand: d.Rand, Client: d.Client, own: d}) },
+		Do: func(ctx context.Context, client, input any) (any, error) {
+			return o.Do(as[C](client), ctx, as[I](input))
+		},
+	}
+	if o.Reads != nil {
+		plain.Reads = func(input any) bool { return o.Reads(as[I](input)) }
+	}
+	if o.Returns != nil {
+		plain.Returns = func(state, input any) any { return o.Returns(state, as[I](input)) }
+	}
+	return plain.Parts()
+}
+
+// as gives a value its type back. If that is an interface, the value may be nil.
+func as[T any](value any) T {
+	typed, _ := value.(T)
+	return typed
+}
+
+// Test runs clients of an object under random faults, checks their history with the object's model, and reports like the
+// function [Check]. Connect gets the elements of c.Addrs.
+func (c Cluster) Test[C, I, O any](tb testing.TB, o Object[C, I, O]) faultline.Run {
+	tb.Helper()
+	system, workload, err := o.Parts()
+	if err != nil {
+		tb.Fatalf("faultlinetest: %v", err)
+	}
+	return c.Check(tb, system, workload, o.Test)
+}
