@@ -239,3 +239,21 @@ func TestAModelThatHangsEndsAtTheTimeLimit(t *testing.T) {
 		}
 	})
 }
+
+// No order of these operations pops from an empty stack, so the model need not expect that.
+func TestAModelNeedsOnlyTheStatesThatAnOrderCanReach(t *testing.T) {
+	stack := porcupine.Model{Init: func() any { return []int{} }, Step: func(state, in, out any) (bool, any) {
+		s := state.([]int)
+		if in != nil {
+			return true, append(slices.Clone(s), in.(int))
+		}
+		return out == s[len(s)-1], s[:len(s)-1]
+	}}
+	for popped, want := range map[int]string{2: "", 3: "not linearizable"} {
+		ops := []porcupine.Operation{{Input: 1}, {Input: 2, Call: 1, Return: 1}, {Output: popped, Call: 2, Return: 2}}
+		got := failureOf(t, func(tb testing.TB) { tb.Helper(); faultlinetest.CheckOperations(tb, stack, ops) })
+		if verdict, _, _ := strings.Cut(got, ":"); verdict != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

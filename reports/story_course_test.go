@@ -317,3 +317,16 @@ func TestAnomaliesShareOnlyWhatIsNoCoincidence(t *testing.T) {
 		requireStory(t, s.source(t, ""), want)
 	}
 }
+
+// The witness of a search also has the operations that were in progress when its last answer came.
+func TestStoryOfAContradictionHasTheAnswerThatNoOrderExplains(t *testing.T) {
+	t.Parallel()
+	s := &sketch{}
+	s.call(100, "n1", "take", "k", int64(1), int64(1))
+	for process := range 4 {
+		s.do(process, "n1", 190+process, 900, "take", "k", int64(1), int64(2+process))
+	}
+	s.call(200, "n2", "last", "k", nil, int64(77))
+	s.shows("nonlinearizable", "k", "", 100, 190, 191, 192, 193, 200)
+	requireStory(t, s.source(t, ""), "take 1", "77")
+}

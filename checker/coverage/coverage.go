@@ -207,7 +207,7 @@ func New(o Options) checker.Checker {
 			r.Notes = []string{m.uncomparedNote()}
 		} else if o.Declared != nil && !o.Declared.Final {
 			r.Notes = []string{"no operation reads each key at the end of the run, so data that were lost after the last " +
-				`operation on their key would go unnoticed; name such reads in "final", or in Reads of a Go test`}
+				`operation on their key can go unnoticed; name such reads in "final", or in Reads of a Go test`}
 		}
 		if ctx.Err() != nil {
 			return checker.Result{Reason: checker.TimeLimit}

@@ -216,7 +216,8 @@ func (r GoResult) Describe(ctx context.Context, h *history.History, source func(
 		}
 		all.add(key, part.decision, t)
 	}
-	found.Detail = all.finish("use fewer clients at once, or give the model a Partition function")
+	found.Detail = all.finish("mark the errors that have no effect, use fewer clients at once, or spread the operations " +
+		"over many keys and give the model a Partition")
 	result = found.Done()
 	result.Checker = Name
 	return result

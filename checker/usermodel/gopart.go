@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/porcupine/orders"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
 // A Part is the operations that the model's Partition has put together, with what the search has found among them.
@@ -63,6 +64,7 @@ func (p *Part) decide(ctx context.Context, o GoOptions, triesModel bool) {
 	problem := p.problem(ctx)
 	problem.KeepsOrder = o.ConfirmsValid
 	r := problem.Find(ctx, o.Memory)
+	problem = lenient(problem)
 	if r.Verdict == checker.Invalid && p.doubted != nil {
 		culprit := p.Operations[problem.Witness(ctx, r).Culprit]
 		p.doubt = fmt.Sprintf("no order explains %s, but the model does not say what %s may have done, "+
@@ -71,6 +73,10 @@ func (p *Part) decide(ctx context.Context, o GoOptions, triesModel bool) {
 	}
 	if d := confirm(ctx, problem, r); d.doubt != disagreement || ctx.Err() == nil { // StepContext may refuse all steps then
 		p.decision = d
+	}
+	if r.Err != nil {
+		p.stuck = fmt.Sprintf(" The longest order so far ends before %s, after %s.",
+			p.model.Label(p.Operations[r.Stuck]), phrase.Plural(r.Passed, "operation"))
 	}
 }
 
@@ -110,6 +116,23 @@ func (p *Part) problem(ctx context.Context) orders.Problem {
 	return problem
 }
 
+// lenient returns a problem in which a step that panics is illegal. The search for a witness leaves operations out, and so
+// may reach a state that the model need not expect, such as an empty stack before a pop.
+func lenient(p orders.Problem) orders.Problem {
+	step := p.Step
+	p.Step = func(state any, call int, upcoming orders.Upcoming) (next any, legal bool) {
+		defer func() { _ = recover() }()
+		return step(state, call, upcoming)
+	}
+	return p
+}
+
+// try is like step, but for a state or an output that the model need not expect. A step that panics is illegal.
+func (p *Part) try(ctx context.Context, state any, op *porcupine.Operation, output any) (next any, legal bool) {
+	defer func() { p.stepping, _ = nil, recover() }()
+	return p.step(ctx, state, op, output)
+}
+
 func (m *GoModel) isUnknown(op *porcupine.Operation) bool { return op.Return == Never && m.HasUnknown }
 
 func (p *Part) step(ctx context.Context, state any, op *porcupine.Operation, output any) (next any, legal bool) {
@@ -128,9 +151,8 @@ func isEmpty(output any) bool { return output == nil || reflect.ValueOf(output).
 // mayChange reports whether an operation changes a state with the output of some other operation. Its own empty output may
 // mean a failure to the model, as that of a compare-and-set does.
 func (p *Part) mayChange(ctx context.Context, state any, op *porcupine.Operation, isEqual func(a, b any) bool) bool {
-	changesWith := func(output any) (changes bool) {
-		defer func() { _ = recover() }() // the output may make no sense for this input
-		next, legal := p.step(ctx, state, op, output)
+	changesWith := func(output any) bool {
+		next, legal := p.try(ctx, state, op, output)
 		return legal && !isEqual(state, next)
 	}
 	if p.outputs == nil {
@@ -204,6 +226,10 @@ func (t partTeller) labels(w *orders.Witness) (texts []string) {
 		texts = append(texts, t.model.Label(t.Operations[c.Call]))
 	}
 	return texts
+}
+
+func (t partTeller) isStale(w *orders.Witness) bool {
+	return lenient(t.problem(context.Background())).IsStale(w)
 }
 
 func (partTeller) remark(*orders.Witness) string { return "" }

@@ -34,7 +34,7 @@ func (p *Part) tryModel(ctx context.Context) error {
 		chosen := -1
 		var after any
 		for i := range choices {
-			if next, legal := p.step(ctx, among, &choices[i], choices[i].Output); legal && chosen < 0 {
+			if next, legal := p.try(ctx, among, &choices[i], choices[i].Output); legal && chosen < 0 {
 				chosen, after = i, next
 			}
 		}
@@ -46,7 +46,7 @@ func (p *Part) tryModel(ctx context.Context) error {
 			return err
 		}
 		isUnchanged := m.looksEqual(alone, among)
-		next, legal := p.step(ctx, alone, op, op.Output)
+		next, legal := p.try(ctx, alone, op, op.Output)
 		if isFit := isUnchanged && legal && m.looksEqual(next, after); !isFit && ctx.Err() == nil {
 			return fmt.Errorf("the model's Step changes a state that it gets, or depends on more than its arguments, as "+
 				"%s shows; copy a map or a slice before you change it or append to it", m.Label(*op))

@@ -30,6 +30,8 @@ type decision struct {
 	witness *orders.Witness
 	// doubt says why the verdict is unknown, unless that is a limit on time.
 	doubt string
+	// stuck is a sentence about where the search was at its limit, or "".
+	stuck string
 }
 
 const disagreement = "internal error: the search and Porcupine disagree; please report this with the history"
@@ -64,6 +66,8 @@ type teller interface {
 	states(all ...any) []string
 	// labels returns the model's own text for each call of a witness, or nil.
 	labels(w *orders.Witness) []string
+	// isStale reports whether the culprit is a read whose result was right at some earlier time.
+	isStale(w *orders.Witness) bool
 	// remark returns further sentences about a witness, each after a space.
 	remark(w *orders.Witness) string
 }
@@ -76,9 +80,9 @@ type report struct {
 	found *checker.Findings
 	// alone is the result of aloneUntil.
 	alone time.Duration
-	// open counts the keys without a verdict, and doubt is that of the first one which has any.
-	open  int
-	doubt string
+	// open counts the keys without a verdict. doubt and stuck are those of the first one which has any.
+	open         int
+	doubt, stuck string
 }
 
 func (r *report) add(key string, d decision, t teller) {
@@ -86,7 +90,7 @@ func (r *report) add(key string, d decision, t teller) {
 	switch {
 	case d.verdict == checker.Unknown:
 		r.open++
-		r.doubt = cmp.Or(r.doubt, d.doubt)
+		r.doubt, r.stuck = cmp.Or(r.doubt, d.doubt), cmp.Or(r.stuck, d.stuck)
 	case d.verdict == checker.Valid && d.isConfirmed:
 		r.Legal++
 	case d.isConfirmed:
@@ -108,7 +112,7 @@ func (r *report) explain(key string, w *orders.Witness, t teller) {
 	a.Explain = fmt.Sprintf("%s %s. %s%s", r.h.Who(culprit), t.culprit(w), w.Explain(init), t.remark(w))
 	switch {
 	case a.Time >= r.alone:
-	case w.IsStale:
+	case t.isStale(w):
 		a.Explain += " This happened with one client and without faults. Unless the store's reads can be stale, " +
 			"the model or the adapter is probably wrong."
 	default:
@@ -155,7 +159,7 @@ func (r *report) finish(advice string) Detail {
 	case why == "" && len(r.found.Anomalies) > 0:
 		why = "the search is long, and another key already has an anomaly"
 	case why == "", why == orders.ErrMemory.Error():
-		why = cmp.Or(why, checker.TimeLimit) + ". Unknown outcomes make the search slow, and so do states that differ " +
+		why = cmp.Or(why, checker.TimeLimit) + "." + r.stuck + " Unknown outcomes make the search slow, and so do states that differ " +
 			"only in the order of their entries; " + advice
 	}
 	r.found.Unknown(fmt.Sprintf("%s cannot be decided: %s", phrase.Plural(r.open, "key"), why))

@@ -209,6 +209,11 @@ func (k *key) culprit(w *orders.Witness) string {
 	return text
 }
 
+func (k *key) isStale(w *orders.Witness) bool {
+	f := k.o.h.F(k.sources[w.Culprit])
+	return k.o.OnlyReads(f) && k.o.canAsk() && k.problem(k.o, func(int) {}).IsStale(w)
+}
+
 func (k *key) remark(w *orders.Witness) string {
 	mayHaveChanged := func(i int) bool {
 		h, culprit := k.o.h, k.sources[w.Culprit]

@@ -41,8 +41,9 @@ type Result struct {
 	Verdict checker.Verdict
 	// Err says why the verdict is unknown: ErrMemory, the error of the context, or that too many calls overlap.
 	Err error
-	// Passed counts the calls that had returned before the first one that no order has explained.
-	Passed int
+	// Stuck is the first call whose return no order has explained, and Passed counts the calls that returned before it.
+	// Both are set unless the verdict is valid.
+	Stuck, Passed int
 	// Order has the calls that take effect, if the verdict is valid and Problem.KeepsOrder is set.
 	Order []int
 

@@ -23,8 +23,10 @@ type search[S slotSet] struct {
 	bytes int64
 	err   error
 
-	// deepest is the highest level of any visit so far.
+	// deepest is the highest level of any visit in this dive or sweep.
 	deepest int32
+	// furthest is the same for all dives and sweeps together.
+	furthest int32
 	// final is the visit after which no certain call is left, once isComplete is set.
 	final      visit[S]
 	isComplete bool
@@ -64,7 +66,10 @@ func run[S slotSet](ctx context.Context, p Problem, t *timeline, bytes int64) (r
 	s.reset(p)
 	s.timeline, s.stop, s.bytes = t, ctx.Err, bytes
 	s.takeTurns()
-	r = Result{Passed: int(s.deepest), steps: s.steps}
+	r.steps = s.steps
+	if !s.isComplete {
+		r.Stuck, r.Passed = int(t.certain[s.furthest].call), int(s.furthest)
+	}
 	switch {
 	case s.isComplete:
 		r.Verdict = checker.Valid
@@ -257,7 +262,7 @@ func (s *search[S]) tryOptional(at place, from, to int) {
 
 func (s *search[S]) arrive(level int32, v *visit[S]) {
 	if level == s.end() {
-		s.final, s.isComplete, s.deepest = *v, true, level
+		s.final, s.isComplete = *v, true
 		return
 	}
 	at, isNew := s.enter(level, v)
@@ -265,7 +270,7 @@ func (s *search[S]) arrive(level int32, v *visit[S]) {
 		return
 	}
 	if level > s.deepest {
-		s.deepest = level
+		s.deepest, s.furthest = level, max(s.furthest, level)
 		s.tasks.advanced()
 	}
 	if !s.isSweeping {

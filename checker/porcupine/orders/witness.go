@@ -45,8 +45,6 @@ type Witness struct {
 	HasOtherStarts bool
 	// Before is the state at the end of a longest order, in which the culprit is illegal.
 	Before any
-	// IsStale is set if the culprit is a read whose result was right at some earlier time.
-	IsStale bool
 
 	// Porcupine is Porcupine's own verdict on Calls. It is unknown if Porcupine has reached a limit.
 	Porcupine checker.Verdict
@@ -76,17 +74,20 @@ func (p Problem) Witness(ctx context.Context, r Result) Witness {
 	ctx, cancel := context.WithTimeout(ctx, witnessTime)
 	defer cancel()
 	w := *r.deadEnd
-	w.IsStale = slices.ContainsFunc(w.earlierStates[max(0, len(w.earlierStates)-staleStates):], func(state any) bool {
-		next, legal := p.Step(state, w.Culprit, nil)
-		return legal && p.Equality()(state, next)
-	})
 	p.dropReads(ctx, &w)
 	p.askPorcupine(ctx, &w)
 	return w
 }
 
-// staleStates is how far back a witness looks for the state that a stale read has seen.
-const staleStates = 100
+// IsStale reports whether the culprit of a witness is a read whose result was right at some earlier time. It tries the
+// culprit in states from before its invocation, which the model may not expect.
+func (p Problem) IsStale(w *Witness) bool {
+	const lookBack = 100
+	return slices.ContainsFunc(w.earlierStates[max(0, len(w.earlierStates)-lookBack):], func(state any) bool {
+		next, legal := p.Step(state, w.Culprit, nil)
+		return legal && p.Equality()(state, next)
+	})
+}
 
 // refute searches some calls of a witness for at most some steps. It reports whether they are illegal because of the
 // culprit, and how many steps that took. If `changes` is not nil, it gets the calls that have changed a state.

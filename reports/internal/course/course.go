@@ -145,6 +145,9 @@ func (f *follower) shorten() {
 	}
 	slices.SortStableFunc(f.Steps, func(a, b int) int { return cmp.Compare(f.end(a), f.end(b)) })
 	last := slices.Index(f.Steps, f.Wrong)
+	if last < 0 && f.anomaly.Name == "nonlinearizable" { // its time is the first return that no order explains
+		last = slices.IndexFunc(f.Steps, func(i int) bool { return f.h.Done(i) == f.anomaly.Time })
+	}
 	if last < 0 {
 		last = len(f.Steps) - 1
 	}
