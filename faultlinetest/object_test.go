@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,8 +24,9 @@ import (
 type tally struct {
 	star
 
-	mu   sync.Mutex
-	sums map[string]int
+	isDown atomic.Bool // all nodes
+	mu     sync.Mutex
+	sums   map[string]int
 }
 
 type tallyClient struct {
@@ -38,7 +40,7 @@ var errStopped = errors.New("the node is stopped")
 // Do adds to a counter, and returns the sum. The operation "get" adds 0.
 func (c tallyClient) Do(ctx context.Context, in input) (output, error) {
 	time.Sleep(time.Millisecond)
-	if _, stopped := c.stopped.Load(c.node); stopped {
+	if _, stopped := c.stopped.Load(c.node); stopped || c.isDown.Load() {
 		return output{}, errStopped
 	}
 	isCut := !c.reaches(c.node, "a") || !c.reaches("a", c.node)
@@ -107,6 +109,20 @@ func TestAnObjectUnderFaults(t *testing.T) {
 		"a wrong model": {
 			func(_ *tally, _ *faultlinetest.Cluster, o *tallyObject) { o.Model.Init = func() any { return 7 } },
 			`so the model or the adapter is probably wrong`,
+		},
+		"data that are lost in an outage, without reads": {
+			func(s *tally, c *faultlinetest.Cluster, o *tallyObject) {
+				c.Stop = func(string) error {
+					s.mu.Lock()
+					defer s.mu.Unlock()
+					clear(s.sums)
+					s.isDown.Store(true)
+					return nil
+				}
+				c.Start = func(string) error { s.isDown.Store(false); return nil }
+				o.Reads, o.NoEffect, o.Test.Nemesis = nil, nil, "kill"
+			},
+			`This is a bug.* is killed`,
 		},
 		"refusals that need no fault": {
 			func(_ *tally, c *faultlinetest.Cluster, o *tallyObject) {

@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"regexp"
-	"strings"
 
 	"github.com/anishathalye/porcupine"
 
@@ -36,16 +35,17 @@ type Object struct {
 	journal journal
 }
 
-// NameOf returns what reports call an object whose clients have the type C, such as "limiter".
+// NameOf returns what reports call an object whose clients have the type C, such as "redis.Client".
 func NameOf[C any]() string {
 	t := reflect.TypeFor[C]()
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	return cmp.Or(strings.ToLower(firstWord.FindString(t.Name())), "object")
+	return cmp.Or(typeName.FindString(t.String()), "object")
 }
 
-var firstWord = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9]*`)
+// typeName matches the package and the name of a type, without its type arguments.
+var typeName = regexp.MustCompile(`^\w+\.\w+`)
 
 const port = "client"
 

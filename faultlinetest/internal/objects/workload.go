@@ -26,7 +26,7 @@ func (o *Object) instance(p workloads.Params) (*workloads.Instance, error) {
 	}
 	_, hasReads := o.drawRead(rand.New(rand.NewPCG(0, 0)), "")
 	w := &workloads.Instance{
-		Main: source.Main(p), Perform: o.perform, Sometimes: []string{callName},
+		Main: source.Main(p), Final: o.finalCalls, Perform: o.perform, Sometimes: []string{callName},
 		Pure:     func(op history.Event) bool { return op.F == queryName },
 		Declared: &coverage.Declared{Reads: []string{queryName}, Final: hasReads},
 	}
@@ -53,6 +53,20 @@ func (o *Object) finalReads(keys []string) generator.Generator {
 		}
 	}
 	return workloads.Everywhere(reads, nil)
+}
+
+// finalCalls is for an object without reads. A key is replaced after a few unknown outcomes, so hardly any outlives an
+// outage. These operations return to each key, and their results can show what it has lost.
+func (o *Object) finalCalls(keys []string) generator.Generator {
+	const callsPerKey = 3 // the first one may show nothing
+	var calls []history.Event
+	random := rand.New(rand.NewPCG(0, 0))
+	for range callsPerKey {
+		for _, key := range keys {
+			calls = append(calls, o.invocation(o.inputs.draw(random, 0, key), key))
+		}
+	}
+	return generator.Ops(calls...)
 }
 
 func (o *Object) perform(ctx context.Context, client any, op history.Event) (history.Reply, error) {

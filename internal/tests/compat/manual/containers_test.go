@@ -6,12 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/anishathalye/porcupine"
 	tc "github.com/testcontainers/testcontainers-go"
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/clients/postgres"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/faultlinetc"
+	"github.com/faultline-dev/faultline/faultlinetest"
 )
 
 // The functions in this file need containers, so they are only compiled. The integration tests of faultlinetc make
@@ -57,3 +59,20 @@ var _ = func(t *testing.T, n1, n2 tc.Container) {
 		revert()
 	}
 }
+
+var _ = func(t *testing.T, server tc.Container, model porcupine.Model, recorded []porcupine.Operation) {
+	t.Helper()
+	object := faultlinetest.Object[*shop, string, int]{
+		Connect: func(_ context.Context, address string) (*shop, error) { return &shop{address}, nil },
+		Next:    func(d faultlinetest.Draw) string { return fmt.Sprint(d.Key(), d.Unique(), d.Client, d.IntN(2)) },
+		Do:      (*shop).do, Model: model, Port: 6379, Test: faultline.Test{Nemesis: "kill"},
+		NoEffect: func(error) bool { return false },
+		Reads:    func(string) bool { return false },
+		Returns:  func(any, string) int { return 0 },
+	}
+	faultlinetc.Adopt(t, server).Test(t, object)
+	faultlinetest.Cluster{}.Test(t, object)
+	faultlinetest.CheckOperations(t, model, recorded)
+}
+
+func (*shop) do(context.Context, string) (int, error) { return 0, nil }
