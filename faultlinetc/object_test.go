@@ -34,7 +34,7 @@ var counter = faultlinetest.Object[*goredis.Client, addition, int64]{
 		return c, nil
 	},
 	Next: func(d faultlinetest.Draw) addition { return addition{d.Key(), d.Int64N(4)} },
-	Do: func(c *goredis.Client, ctx context.Context, in addition) (int64, error) { //nolint:revive // a method's order
+	Do: func(c *goredis.Client, ctx context.Context, in addition) (int64, error) {
 		return c.IncrBy(ctx, in.Key, in.Amount).Result()
 	},
 	Model: porcupine.Model{

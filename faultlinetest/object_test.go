@@ -127,7 +127,7 @@ func TestAnObjectUnderFaults(t *testing.T) {
 		"refusals that need no fault": {
 			func(_ *tally, c *faultlinetest.Cluster, o *tallyObject) {
 				c.Stop = c.Start
-				o.Do = func(client tallyClient, ctx context.Context, in input) (output, error) { //nolint:revive // a method's order
+				o.Do = func(client tallyClient, ctx context.Context, in input) (output, error) {
 					if in.value == 3 {
 						return output{}, errStopped
 					}

@@ -56,7 +56,7 @@ type GoResult struct {
 }
 
 // Check decides whether some operations are linearizable.
-func (m GoModel) Check(ctx context.Context, ops []porcupine.Operation, o GoOptions) (r GoResult) {
+func (m *GoModel) Check(ctx context.Context, ops []porcupine.Operation, o GoOptions) (r GoResult) {
 	if m.Init == nil || m.Step == nil && m.StepContext == nil {
 		return GoResult{Err: errors.New("the model needs the functions Init and Step")}
 	}

@@ -57,7 +57,8 @@ func (p *Part) decide(ctx context.Context, o GoOptions, triesModel bool) {
 		return
 	}
 	if triesModel {
-		if p.err = p.tryModel(ctx); p.err != nil {
+		if err := p.tryModel(ctx); err != nil && ctx.Err() == nil { // afterwards, StepContext may refuse all steps
+			p.err = err
 			return
 		}
 	}

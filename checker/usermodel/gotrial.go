@@ -47,7 +47,7 @@ func (p *Part) tryModel(ctx context.Context) error {
 		}
 		isUnchanged := m.looksEqual(alone, among)
 		next, legal := p.try(ctx, alone, op, op.Output)
-		if isFit := isUnchanged && legal && m.looksEqual(next, after); !isFit && ctx.Err() == nil {
+		if isFit := isUnchanged && legal && m.looksEqual(next, after); !isFit {
 			return fmt.Errorf("the model's Step changes a state that it gets, or depends on more than its arguments, as "+
 				"%s shows; copy a map or a slice before you change it or append to it", m.Label(*op))
 		}
@@ -62,7 +62,7 @@ func (p *Part) tryReturns(ctx context.Context, state any, op *porcupine.Operatio
 		return nil
 	}
 	output := p.model.Returns(state, op.Input)
-	if _, legal := p.step(ctx, state, op, output); legal || ctx.Err() != nil {
+	if _, legal := p.step(ctx, state, op, output); legal {
 		return nil
 	}
 	return fmt.Errorf("in the state %s, Returns gives %s for %s, which the model's Step refuses; the real output was %s",

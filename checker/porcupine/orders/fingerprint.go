@@ -52,7 +52,7 @@ func (f fingerprinter) of(v reflect.Value, depth int) (hash uint64) {
 	case reflect.Interface:
 		return f.of(v.Elem(), depth+1)
 	case reflect.Struct:
-		for i := range v.NumField() {
+		for i := range v.NumField() { //nolint:modernize // Fields would also describe each field, which is slow
 			hash = mix(hash+1, f.of(v.Field(i), depth+1))
 		}
 	case reflect.Slice, reflect.Array:

@@ -31,7 +31,15 @@ type Explanation struct {
 
 // Explain describes the result under a title. If it is invalid, the report has only the operations around the violation.
 func (c Checked) Explain(ctx context.Context, title string) (e Explanation, _ error) {
-	shown, illegal := c.shown()
+	illegal := c.FirstIllegal()
+	var shown []*porcupine.Operation
+	where := "the first %s operations"
+	if illegal == nil {
+		shown = c.beginning()
+	} else {
+		c.Parts, c.Skipped = []*usermodel.Part{illegal}, 0
+		shown, where = around(illegal), "the %s operations around the violation"
+	}
 	x, err := c.excerptOf(shown)
 	if err != nil {
 		return e, err
@@ -43,9 +51,8 @@ func (c Checked) Explain(ctx context.Context, title string) (e Explanation, _ er
 	if err := r.Add(found); err != nil {
 		return e, err
 	}
-	if len(shown) < c.Len() && illegal != nil {
-		r.Notes = []string{fmt.Sprintf("this page has the %d operations around the violation, of %s in all",
-			len(shown), phrase.Thousands(c.Len()))}
+	if len(shown) < c.Len() {
+		r.Notes = []string{fmt.Sprintf("this page has "+where+", of %s in all", phrase.Thousands(len(shown)), phrase.Thousands(c.Len()))}
 	}
 	e.Source = reports.Source{Results: r, History: x.History}
 	if found.Verdict != checker.Invalid {
@@ -63,18 +70,13 @@ func (c Checked) Explain(ctx context.Context, title string) (e Explanation, _ er
 	return e, nil
 }
 
-// shown returns the operations for the report, and the part with the first violation, which may be nil.
-func (c *Checked) shown() (operations []*porcupine.Operation, illegal *usermodel.Part) {
-	illegal = c.FirstIllegal()
-	if illegal != nil {
-		c.Parts, c.Skipped = []*usermodel.Part{illegal}, 0
-		return around(illegal), illegal
+// beginning returns the operations for a report without a violation.
+func (r Recording) beginning() (operations []*porcupine.Operation) {
+	const most = 100_000 // their page takes about a second
+	for i := range r.operations[:min(len(r.operations), most)] {
+		operations = append(operations, &r.operations[i])
 	}
-	const most = 100_000 // a page shows no more
-	for i := range c.operations[:min(len(c.operations), most)] {
-		operations = append(operations, &c.operations[i])
-	}
-	return operations, nil
+	return operations
 }
 
 // witnessLines lists the operations of a witness. If the culprit is wrong by itself, a few earlier ones show where it is.

@@ -40,9 +40,9 @@ type Shape struct {
 // IsPlain reports whether the model has one part and needs no Equal, so that model.New can express it.
 func (s Subject) IsPlain() bool { return s.Model.Partition == nil && s.Model.Equal == nil }
 
-// All returns all subjects.
+// All returns all subjects. The search was tuned on the first six only.
 func All() []Subject {
-	return []Subject{etcd(), keyValue(), stream(), tokenBucket(), queue(), bank()}
+	return []Subject{etcd(), keyValue(), stream(), tokenBucket(), queue(), bank(), leaseLock(), memberSet(), fileTree()}
 }
 
 // defaultShape returns the shape of the benchmarks. Subjects differ only in how many clients Porcupine can afford.
