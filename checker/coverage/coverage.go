@@ -33,10 +33,12 @@ const (
 	leases = 3
 	// rivals also requires that a client asks for the lock of a paused holder after its lease.
 	rivals = 4
+	// restarts also requires that a lock is held across a restart in which the servers may lose it.
+	restarts = 5
 )
 
 // Current returns the version under which runs are recorded.
-func Current() int { return rivals }
+func Current() int { return restarts }
 
 // Options specify what a run must have exercised. They are stored in test.json.
 type Options struct {
@@ -73,6 +75,9 @@ type Options struct {
 	Compared   bool     `json:"-"`
 	// Chances are further operations of which a run needs MinOK, and at least one.
 	Chances []Chance `json:"-"`
+	// LossyRestart and LossyPowerCut are set if the servers may lose a lock in such a fault.
+	LossyRestart  bool `json:"-"`
+	LossyPowerCut bool `json:"-"`
 	// RateLimited says that the run's rate kept the clients from working faster. It affects only the advice.
 	RateLimited bool `json:"-"`
 }
@@ -209,6 +214,7 @@ func New(o Options) checker.Checker {
 			r.Notes = []string{"no operation reads each key at the end of the run, so data that were lost after the last " +
 				`operation on their key can go unnoticed; name such reads in "final", or in Reads of a Go test`}
 		}
+		r.Notes = append(r.Notes, m.notes...)
 		if ctx.Err() != nil {
 			return checker.Result{Reason: checker.TimeLimit}
 		}
@@ -223,6 +229,7 @@ type measure struct {
 	uses  uses.Table
 	spans []faults.Span
 	d     Detail
+	notes []string // on what the verdict does not cover
 }
 
 // longer returns the remedy for a run with too few operations of some sort.
@@ -306,6 +313,7 @@ func (m *measure) all() {
 	if slices.Contains(m.h.Fs(), "acquire") {
 		m.contention()
 		m.expired()
+		m.heldAcrossRestart()
 	} else {
 		m.overlap()
 	}

@@ -87,8 +87,11 @@ func (s Span) Since() time.Duration {
 	case s.Effect == history.Restarts && !staysDown: // a restart is over when it has been injected
 		return s.Start
 	}
-	return max(s.Start, s.injected)
+	return s.Injected()
 }
+
+// Injected returns when the harness had injected the fault. Processes that it kills have ended by then.
+func (s Span) Injected() time.Duration { return max(s.Start, s.injected) }
 
 // Reverting returns when the harness began to revert the fault, or End if the history does not say so.
 // A node that starts again can serve clients long before End.

@@ -12,7 +12,9 @@ import (
 	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/checker/coverage/advice"
 	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/run/judge/classify"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -28,6 +30,7 @@ func coverageOf(w workloads.Workload, t rundir.Test) checker.Checker {
 	}
 	need := t.Coverage
 	need.Nodes = t.Serving()
+	need.LossyRestart, need.LossyPowerCut = mayLoseLocks(t)
 	if p := t.Preflight; p != nil {
 		need.Refusing, need.Forwarding, need.Compared = p.Refusing, p.Unseen(need.Nodes), p.ComparedBy != ""
 	}
@@ -49,6 +52,18 @@ func coverageOf(w workloads.Workload, t rundir.Test) checker.Checker {
 		}
 		return coverage.New(need).Check(ctx, h)
 	})
+}
+
+// mayLoseLocks reports in which faults the servers of a user's lock may lose it. Of running servers without documented
+// risks nothing is known. A lock with fencing tokens allows a second holder anyway.
+func mayLoseLocks(t rundir.Test) (inRestart, inPowerCut bool) {
+	switch {
+	case t.Addresses == "" && t.Client == "", t.Promise.Lock == string(locks.FencedData):
+		return false, false
+	case t.Addresses != "" && len(t.About.Risks) == 0:
+		return true, true
+	}
+	return classify.LossyRestart(t.About), classify.LossyPowerCut(t.About)
 }
 
 // quorumsOf returns the groups of voters of which each must keep a majority, so that the system can serve.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/cause"
 	"github.com/faultline-dev/faultline/checker/usermodel/declared"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads/register"
@@ -147,6 +148,25 @@ func TestNothingHasToSucceedWithoutAMajorityOfTheVoters(t *testing.T) {
 		r := coverageOf(register.Workload(), e.Test).Check(t.Context(), e.History)
 		if strings.Contains(fmt.Sprint(r.Detail), "majority of the nodes was unaffected") != blamed {
 			t.Errorf("without %s: got %v", killed, r.Detail)
+		}
+	}
+}
+
+func TestWhoseServersMayLoseLocks(t *testing.T) {
+	forgets := rundir.About{Risks: []rundir.Risk{{Needs: []cause.Event{cause.Crash}, Bound: cause.Bound{RollsBack: true}}}}
+	persists := rundir.About{Risks: []rundir.Risk{{Needs: []cause.Event{cause.LeaseEnd}}}}
+	for name, c := range map[string]struct {
+		test rundir.Test
+		want bool
+	}{
+		"unknown servers":      {rundir.Test{Addresses: "a:1"}, true},
+		"servers that forget":  {rundir.Test{Client: "lock", About: forgets}, true},
+		"servers that persist": {rundir.Test{Addresses: "a:1", About: persists}, false},
+		"a fencing token":      {rundir.Test{Addresses: "a:1", Promise: checker.Promise{Lock: "fenced-data"}}, false},
+		"a built-in test":      {rundir.Test{About: forgets}, false},
+	} {
+		if inRestart, inPowerCut := mayLoseLocks(c.test); inRestart != c.want || inPowerCut != c.want {
+			t.Errorf("%s: got %v and %v", name, inRestart, inPowerCut)
 		}
 	}
 }

@@ -43,6 +43,7 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 	type requests = []rundir.AnsweredRequest
 	for name, c := range map[string]struct {
 		renews, lossy        bool
+		lossyPowerCut        bool
 		granted, taken, lost time.Duration
 		faults               []faults.Span
 		answered             requests
@@ -129,6 +130,14 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 			exchanges: []rundir.Exchange{set("A", "n1", 900*ms), set("B", "n1", 2199*ms)},
 			want:      blame{guarantee.InRestart, guarantee.Crash},
 		},
+		"a power cut has lost the lock": {
+			lossyPowerCut: true, taken: 1200 * ms, faults: span("disk", "lose-unsynced", 100*ms, 900*ms), answered: requests{first},
+			want: blame{guarantee.InRestart, guarantee.Crash},
+		},
+		"a kill cannot lose what only a power cut can": {
+			lossyPowerCut: true, taken: 1200 * ms, faults: span("kill", "all", 100*ms, 900*ms), answered: requests{first},
+			want: blame{guarantee: guarantee.InRestart},
+		},
 		"granted after a restart": {
 			renews: true, granted: 4000 * ms, taken: 6000 * ms, faults: restart,
 			answered: requests{granted(locks.Acquire, "n1", 3000*ms)}, want: blame{guarantee: guarantee.InRestart},
@@ -199,7 +208,7 @@ func TestWhoIsToBlameForTwoHolders(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := scenarioRun{h: h, faults: c.faults, exchanges: c.exchanges, clients: 3, lossy: c.lossy}
+		s := scenarioRun{h: h, faults: c.faults, exchanges: c.exchanges, clients: 3, lossy: c.lossy, lossyPowerCut: c.lossyPowerCut}
 		s.Renews, s.Answered, s.Delays = c.renews, c.answered, c.delays
 		a := rundir.Anomaly{Anomaly: checker.Anomaly{Name: locks.DoubleHold, Ops: []int{0, 2}, Time: c.taken}, Cause: c.cause}
 		all := []rundir.Anomaly{a}

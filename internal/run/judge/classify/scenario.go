@@ -31,6 +31,8 @@ type scenarioRun struct {
 	clients   int
 	// lossy is set if the system documents that a fail-over loses writes.
 	lossy bool
+	// lossyRestart and lossyPowerCut say the same about these faults.
+	lossyRestart, lossyPowerCut bool
 }
 
 // A blame says which guarantee an anomaly breaks. Without a limitation, it is a bug of the program.
@@ -41,6 +43,7 @@ func (r Run) scenario(ctx context.Context, res *rundir.Results) (err error) {
 	s := scenarioRun{
 		ScenarioOutcome: *r.Test.ScenarioOutcome, h: r.History, faults: faults.Spans(r.History),
 		exchanges: res.Exchanges, clients: max(1, r.Test.Concurrency), lossy: LossyFailover(r.Test.About),
+		lossyRestart: LossyRestart(r.Test.About), lossyPowerCut: LossyPowerCut(r.Test.About),
 	}
 	if traits.OfWorkload(r.Test.Workload).Locks {
 		err = s.addLostWakeUp(res)
@@ -159,7 +162,30 @@ func (s scenarioRun) serverFault() (b blame) {
 // serversLost reports whether the servers may have lost a write in the way that they document.
 func (s scenarioRun) serversLost(a rundir.Anomaly) bool {
 	documented := a.Cause == guarantee.Failover || a.Cause == guarantee.Crash
-	return documented || s.lossy && s.serverFault().limitation == guarantee.Failover
+	return documented || s.lossy && s.serverFault().limitation == guarantee.Failover || s.lostData()
+}
+
+// lostData reports whether the servers have restarted in a way that is documented to lose writes.
+func (s scenarioRun) lostData() bool {
+	return slices.ContainsFunc(s.faults, func(f faults.Span) bool {
+		return s.lossyRestart && f.Crashes() || s.lossyPowerCut && f.Traits().Has(traits.PowerCut)
+	})
+}
+
+// LossyRestart reports whether a system documents that a kill of its servers can lose writes of any age. That is so
+// for Redis without an append-only file.
+func LossyRestart(about rundir.About) bool {
+	return slices.ContainsFunc(about.Risks, func(r rundir.Risk) bool {
+		needsOnlyCrash := r.Fault == "" && slices.Equal(r.Needs, []cause.Event{cause.Crash})
+		return !r.Bug && needsOnlyCrash && r.Bound.RollsBack && r.Bound.Within == 0
+	})
+}
+
+// LossyPowerCut reports whether a system documents that a power cut can lose acknowledged writes.
+func LossyPowerCut(about rundir.About) bool {
+	return LossyRestart(about) || slices.ContainsFunc(about.Risks, func(r rundir.Risk) bool {
+		return !r.Bug && r.Fault == "disk" && len(r.Needs) == 0 && r.Bound.RollsBack
+	})
 }
 
 // LossyFailover reports whether a system documents that its fail-overs can lose acknowledged writes.

@@ -1,0 +1,90 @@
+package coverage
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/history/traits"
+)
+
+const (
+	// starting is how long a server may take to listen once its process runs again.
+	starting = time.Second
+	// restartsPerHold gives the advised hold. Holds last for a random part of it, and are half over when a fault begins.
+	restartsPerHold = 6
+)
+
+// heldAcrossRestart requires that a lock outlasts a restart in which the servers may lose it. Otherwise even servers
+// without a disk would pass. Faults such as kill are meant to outlast a lease, so they only get a note.
+func (m *measure) heldAcrossRestart() {
+	harmless := func(s faults.Span) bool {
+		loses := m.o.LossyRestart && s.Crashes() || m.o.LossyPowerCut && s.Traits().Has(traits.PowerCut)
+		return !loses || !s.TookEffect || !m.stopsHalf(s)
+	}
+	lossy := slices.DeleteFunc(slices.Clone(m.spans), harmless)
+	if !m.since(restarts) || len(lossy) == 0 {
+		return
+	}
+	tested := slices.ContainsFunc(lossy, m.contestedAfter)
+	brief := slices.IndexFunc(lossy, func(s faults.Span) bool { return s.Kind() == "restart" || s.Traits().Has(traits.PowerCut) })
+	if brief < 0 {
+		if !tested {
+			m.notes = append(m.notes, "no lock was held across "+lossy[0].Spec()+", so the run does not show whether "+
+				"the servers keep their locks; the fault restart tests that")
+		}
+		return
+	}
+	s := lossy[brief]
+	took := (m.servesAgain(s) - s.Start).Round(100 * time.Millisecond)
+	advised := max(time.Second, restartsPerHold*took).Round(time.Second)
+	m.rule(tested, "a client asks for a lock that was held across a restart", strconv.FormatBool(tested), fmt.Sprintf(
+		"no lock was held across %s, which took %v, so servers that lose their locks would pass: use --opt ttl=%v and --opt hold=%[3]v",
+		s.Spec(), took, advised))
+}
+
+// servesAgain returns from when the servers answered after a restart.
+func (m *measure) servesAgain(s faults.Span) time.Duration {
+	h, again := m.h, s.End+starting
+	for i := 0; i < h.Len() && h.Invoke(i) < again; i++ {
+		served := h.Type(i) == history.OK || h.Observed(i) != history.None
+		if served && h.F(i) == "acquire" && h.Invoke(i) >= s.Injected() {
+			again = min(again, h.Done(i))
+		}
+	}
+	return again
+}
+
+// contestedAfter reports whether a client asked the restarted servers for a lock that another one had held since before.
+func (m *measure) contestedAfter(s faults.Span) bool {
+	h, again := m.h, m.servesAgain(s)
+	holders := map[int]int{} // per lock: the acquire of its current holder
+	for i := range h.Len() { // in invocation order
+		key := h.KeyID(i)
+		switch h.F(i) {
+		case "release":
+			delete(holders, key)
+		case "acquire":
+			holder, held := holders[key]
+			if held && h.Done(holder) <= s.Start && again <= h.Invoke(i) && h.Invoke(i) < leaseEnd(h, holder) {
+				return true
+			}
+			if h.Type(i) == history.OK {
+				holders[key] = i
+			}
+		}
+	}
+	return false
+}
+
+// leaseEnd returns until when the holder may rely on the lock of an acquire.
+func leaseEnd(h *history.History, acquire int) time.Duration {
+	granted, _ := h.Go(h.Out(acquire)).(map[string]any)
+	if lease, limited := granted["lease_ns"].(int64); limited {
+		return h.Invoke(acquire) + time.Duration(lease)
+	}
+	return history.Forever
+}
