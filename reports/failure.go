@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
+	measured "github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/internal/story"
@@ -90,8 +91,26 @@ func failureAdvice(r rundir.Results, found experiments.Summary) string {
 		return strings.ReplaceAll(nextStep(r, found), "`", `"`)
 	case r.Error != "":
 		return "Remove the cause of this error, and repeat the run."
+	case cutsOnlyUnusedLinks(r):
+		return "This run proves nothing, because the servers did not use the links that it cut. Independent servers, " +
+			"such as those of Redlock, never talk to each other. For them, use --nemesis partition:clients,kill,pause."
 	}
 	return "This run proves nothing. If the machine was busy, repeat the run on an idle one."
+}
+
+// cutsOnlyUnusedLinks reports whether a run has partitions between its nodes, none of which has dropped a packet.
+func cutsOnlyUnusedLinks(r rundir.Results) bool {
+	unused := false
+	for _, f := range r.Faults {
+		if f.Fault != "partition" || slices.Contains(r.Nemesis, "partition:clients") {
+			continue
+		}
+		if f.Bit {
+			return false
+		}
+		unused = unused || measured.FactsOf(f.Evidence).Unused != ""
+	}
+	return unused
 }
 
 // Lines returns the failure as text without control characters. Sentences wrap at a width, unless that is 0. The

@@ -13,7 +13,10 @@ func TestAFailureSaysWhatToDo(t *testing.T) {
 	for want, r := range map[string]rundir.Results{
 		`"faultline list anomalies stale-read"`: {Verdict: checker.Invalid, Anomalies: stale},
 		"Remove the cause of this error":        {Verdict: checker.Unknown, Error: "no engine"},
-		"This run proves nothing":               {Verdict: checker.Unknown},
+		"never talk to each other": {Verdict: checker.Unknown, Faults: []rundir.Fault{
+			{Fault: "partition", Evidence: map[string]any{"unused": "the system sent nothing over these links"}},
+		}},
+		"This run proves nothing": {Verdict: checker.Unknown},
 	} {
 		if got := FailureOf(Source{Results: r}).Advice; !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
