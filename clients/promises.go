@@ -25,6 +25,9 @@ type Promises struct {
 	Survives []string
 	// MajorityServes is set if the system promises to serve whenever a majority of its nodes is connected.
 	MajorityServes bool
+	// Independent reports whether the nodes never talk to each other with these options, so that no fault of their
+	// links can take effect. Call System.Linked instead.
+	Independent func(options.Values) bool
 	// Tolerates returns how many of its nodes the system can do without. The default is a minority.
 	Tolerates func(o options.Values, nodes int) int
 	// Erasable is how many nodes may lose their data in one run, and start again as the same members.
@@ -37,6 +40,11 @@ func (s System) Sequence(workload string, o options.Values) history.Sequence {
 		return history.Unordered
 	}
 	return s.Promises.Ordered(workload, o)
+}
+
+// Linked reports whether the nodes of the system talk to each other.
+func (s System) Linked(o options.Values) bool {
+	return s.Promises.Independent == nil || !s.Promises.Independent(o)
 }
 
 // PerStore implements Promises.Ordered for systems whose versions increase across all keys.

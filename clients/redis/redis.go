@@ -138,17 +138,17 @@ func System() clients.System {
 			CatchUpPort: redisPort,
 		},
 		Versions: clients.Versions{Known: image().Versions, Running: version, Upgrade: upgradable},
-		Promises: clients.Promises{Consistency: promise, Decisions: decisions, Tolerates: tolerates},
+		Promises: clients.Promises{Consistency: promise, Decisions: decisions, Tolerates: tolerates, Independent: areIndependent},
 		Leader: clients.Leader{
 			Failover: failover,
 			Find:     leader,
 			Leads:    leads,
-			Absent:   func(o options.Values) bool { return o.String("mode") == independent },
+			Absent:   areIndependent,
 		},
 		Admin:    clients.Admin{Clean: clean, Tasks: maintenance()},
 		Logs:     clients.Logs{Paths: paths, Roles: roles},
 		State:    clients.State{Keys: inspect, Status: status},
-		Config:   clients.Config{Check: check, Settings: serverSettings, Deploy: deploy},
+		Config:   clients.Config{Check: check, Settings: serverSettings, Layout: askLayout, Deploy: deploy},
 		Drivers:  clients.Drivers{Connection: connection, Stores: stores(), Protocol: protocol()},
 		SelfTest: clients.SelfTest{Conformance: conformance},
 	}
@@ -175,6 +175,8 @@ func CacheOptions() []options.Option {
 
 // Single reports whether the options select a single server (mode=single).
 func Single(o options.Values) bool { return o.String("mode") == single }
+
+func areIndependent(o options.Values) bool { return o.String("mode") == independent }
 
 func nodes(o options.Values) (least, most int) {
 	switch o.String("mode") {
