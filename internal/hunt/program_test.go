@@ -32,6 +32,9 @@ const inLease, freeAgain, staleForEver = "exclusive within its lease", "free aga
 
 const noFaults, learns, keeps = "exclusive without faults", "a renewing holder learns", "a renewing holder keeps"
 
+// inRestart is the row of a lock that a power cut violates.
+const inRestart = 5
+
 var (
 	leased  = map[int]requests.Answer{0: requests.Yes, 1: requests.Yes, 2: requests.Yes, 4: requests.Limit}
 	renewed = map[int]requests.Answer{
@@ -41,7 +44,9 @@ var (
 	pairs = []planted{
 		{"Lock check-then-delete", inLease, "DEL", nil},
 		{"Lock late-expiry", freeAgain, "SETNX", nil},
-		{"Lock", "", "", leased},
+		{"Lock", "", "", map[int]requests.Answer{
+			0: requests.Yes, 1: requests.Yes, 2: requests.Yes, 4: requests.Limit, inRestart: requests.Limit,
+		}},
 		{"Cache invalidates-first", staleForEver, "SET store:k", nil},
 		{"Cache", "", "", map[int]requests.Answer{0: requests.Yes, 2: requests.Limit}},
 	}
@@ -128,7 +133,11 @@ func TestIntegrationProgramsAndTheirTwins(t *testing.T) {
 func (c planted) hunt(t *testing.T) {
 	lab := testlab.Lab()
 	lab.Folder = t.TempDir()
-	s, err := lab.Hunt(t.Context(), testOf(c.program), faultline.Hunting{Findings: 1, Replays: 2, Shrink: -1})
+	test, losesData := testOf(c.program), c.answers[inRestart] == requests.Limit
+	if c.mistake == "" && !losesData {
+		test.Options["fsync"] = "always"
+	}
+	s, err := lab.Hunt(t.Context(), test, faultline.Hunting{Findings: 1, Replays: 2, Shrink: -1})
 	if err != nil || s.WriteText(t.Output()) != nil || s.Program == nil {
 		t.Fatal(err)
 	}
@@ -142,9 +151,9 @@ func (c planted) hunt(t *testing.T) {
 	if (found >= 0) != (c.mistake != "") {
 		t.Fatalf("want the mistake %q", c.mistake)
 	}
-	if found < 0 { // the program keeps its promise, unless that is full exclusion with a lease
+	if found < 0 { // the program keeps its promise, unless that is full exclusion with a lease, or the servers lose the lock
 		want := checker.Valid
-		if s.Program.Promise == "exclusion" {
+		if s.Program.Promise == "exclusion" || losesData {
 			want = checker.Invalid
 		}
 		if s.Verdict != want || len(s.Findings) > 0 || len(s.Conclusion.Missing) > 0 {

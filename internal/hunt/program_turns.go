@@ -48,6 +48,9 @@ func (p *programTurns) Rows() []policy.Row {
 	if p.random == nil || p.searches && p.running > 0 || p.brief && !p.briefHuntGoesOn() {
 		return nil
 	}
+	if p.job.Environment().Adopted && (p.searches || p.running > 0) { // there is only one cluster
+		return nil
+	}
 	return p.random.Rows()
 }
 

@@ -6,11 +6,13 @@ import (
 	"fmt"
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/explain/findings"
 	"github.com/faultline-dev/faultline/internal/hunt/crash"
 	"github.com/faultline-dev/faultline/internal/hunt/crash/crashrun"
 	"github.com/faultline-dev/faultline/internal/hunt/random"
 	"github.com/faultline-dev/faultline/internal/hunt/requests"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
+	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 // search lets all searches that can work here take turns.
@@ -84,7 +86,11 @@ func (h *hunt) programSource(ctx context.Context, runs *random.Search) (*program
 		return nil, h.core.Omit(requests.Name, why)
 	}
 	if runs != nil {
-		runs.Violates = requests.RowsOfRun
+		runs.Violates = func(o findings.Occurrence, r rundir.Results) []string {
+			h.core.Lock()
+			defer h.core.Unlock()
+			return requests.RowsOfRun(o, r, h.record.Rows())
+		}
 	}
 	p := &programTurns{hunt: h, job: j, random: runs, searched: h.program != nil && h.program.Ended}
 	p.stopped, p.stop = context.WithCancel(context.WithoutCancel(ctx))

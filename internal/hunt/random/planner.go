@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history/traits"
+	"github.com/faultline-dev/faultline/history/traits/survival"
 	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/job"
@@ -91,6 +92,9 @@ func (s *Tests) planner(rng *rand.Rand, j job.Job, g group, shape shape, k *Know
 	if !p.named {
 		p.menu = p.withData(tolerated(s.on.Images, g, p.stop))
 		p.menu = slices.DeleteFunc(p.menu, func(fault string) bool { return !s.survives(fault) })
+		if !system.Linked(values) {
+			p.menu = slices.DeleteFunc(p.menu, func(fault string) bool { return survival.Is(fault, survival.Partition) })
+		}
 		if s.trustsServers() {
 			p.menu = slices.DeleteFunc(p.menu, actsOnDisk)
 		}

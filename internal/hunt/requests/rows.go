@@ -32,8 +32,11 @@ const (
 	clientDies     = "a client dies"
 	holderStalls   = "a holder is slower than its lease"
 	clientPaused   = "a client is paused"
-	serversRestart = "the servers restart"
-	serversFail    = "the servers fail over"
+	serversRestart = "the servers restart with their data"
+	// This one takes its place if a kill can make the servers lose any number of writes.
+	serversForget = "the servers restart and lose data"
+	powerFails    = "the servers lose power"
+	serversFail   = "the servers fail over"
 	// Only random runs are in this one, so it has a row only if one of them violates it.
 	serversStall = "servers are cut off, paused or slow"
 )
@@ -52,8 +55,12 @@ func (p program) stalled() string {
 	return clientPaused
 }
 
-func (p program) situations() []string {
-	return []string{withoutFaults, requestsLost, clientDies, p.stalled(), serversRestart, serversFail}
+func (s *programSearch) situations() []string {
+	all := []string{withoutFaults, requestsLost, clientDies, s.stalled(), s.restartKind().situation()}
+	if s.isLock() && s.restartKind() == restart { // otherwise the restart loses as much
+		all = append(all, powerFails)
+	}
+	return append(all, serversFail)
 }
 
 func (p program) guarantees() (all []string) {
@@ -110,9 +117,16 @@ func (s *programSearch) untestableRow(row string) string {
 	ousted := func(a *attempt) bool { return a.Ousted && a.pausesHolder() }
 	neverOusted := slices.ContainsFunc(s.attempts, (*attempt).pausesHolder) && !slices.ContainsFunc(s.attempts, ousted)
 	failsOver := row == serversFail || row == guarantee.InFailover
+	restarts := row == serversRestart || row == serversForget || row == guarantee.InRestart
 	switch {
+	case s.impossible[row] != "":
+		return s.impossible[row]
 	case failsOver && s.failoverTime() == 0:
 		return "this cluster has none"
+	case restarts && classify.LossyRestart(s.servers):
+		return "no harm was seen, but the system documents that a restart can lose writes"
+	case (row == powerFails || row == guarantee.InRestart && s.isLock()) && classify.LossyPowerCut(s.servers):
+		return "no harm was seen, but the system documents that a power cut can lose writes"
 	case failsOver && classify.LossyFailover(s.job.About()):
 		return "no harm was seen, but the system documents that a fail-over can lose writes"
 	case row == guarantee.PausedHolder && s.workload.Promise.Permits > 1:
@@ -134,10 +148,8 @@ func (a *attempt) pausesHolder() bool {
 // situation returns that of the case's last fault. A second fault follows only a first one that did no harm.
 func (c faultCase) situation(p program) string {
 	switch {
-	case c.servers == restart:
-		return serversRestart
-	case c.servers == failover:
-		return serversFail
+	case c.servers != "":
+		return c.servers.situation()
 	case c.faultless() && c.scenario.Kills:
 		return clientDies
 	case c.faultless():
@@ -163,7 +175,8 @@ func (c faultCase) mainFault() string {
 	}
 	return map[string]string{
 		requestsLost: "a lost or delayed request", clientDies: "the kill of a client", clientPaused: "the pause of a client",
-		serversRestart: "a restart of the servers", serversFail: "a fail-over",
+		serversRestart: "a restart of the servers", serversForget: "a restart of the servers",
+		powerFails: "a power cut", serversFail: "a fail-over",
 	}[c.situation("")]
 }
 
@@ -174,7 +187,7 @@ func (p program) tests(a *attempt) []string {
 		var tested bool
 		switch name {
 		case guarantee.InRestart:
-			tested = a.servers == restart
+			tested = a.servers != "" && a.servers != failover
 		case guarantee.InFailover:
 			tested = a.servers == failover
 		case guarantee.WithoutFaults, guarantee.AcquireWorks, guarantee.KeepsLock:
@@ -218,14 +231,18 @@ func (p program) violated(o findings.Occurrence, situation string) []string {
 	return rows
 }
 
-// RowsOfRun returns the rows that an anomaly in a random run of a program violates.
-func RowsOfRun(o findings.Occurrence, r rundir.Results) []string {
+// RowsOfRun returns the rows that an anomaly in a random run of a program violates. known has those of the hunt so far.
+func RowsOfRun(o findings.Occurrence, r rundir.Results, known []verdict.Row) []string {
 	p := program(r.Workload)
 	situation := map[string]string{guarantee.Failover: serversFail, guarantee.Crash: serversRestart}[o.Limitation]
 	if situation == "" {
 		situation = p.situationBefore(o.Example.Time, r.Faults)
 	}
 	o.Guarantee = p.guaranteeOf(o, situation)
+	forgets := slices.ContainsFunc(known, func(row verdict.Row) bool { return row.Name == serversForget })
+	if situation == serversRestart && forgets {
+		situation = serversForget
+	}
 	return p.violated(o, situation)
 }
 

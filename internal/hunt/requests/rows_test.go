@@ -80,12 +80,12 @@ func TestARandomRunUpdatesBothTables(t *testing.T) {
 		guarantee.LeaseEnd: {holderStalls, guarantee.PausedHolder},
 		"":                 {holderStalls, guarantee.WithinLease},
 	} {
-		got := RowsOfRun(findings.Occurrence{Anomaly: locks.DoubleHold, Limitation: limitation, Example: example}, run)
+		got := RowsOfRun(findings.Occurrence{Anomaly: locks.DoubleHold, Limitation: limitation, Example: example}, run, nil)
 		if !slices.Equal(slices.Compact(got), want) {
 			t.Errorf("%q violates %q", limitation, got)
 		}
 	}
-	if got := RowsOfRun(findings.Occurrence{Anomaly: "no-recovery"}, run); !slices.Equal(got, []string{serversRestart}) {
+	if got := RowsOfRun(findings.Occurrence{Anomaly: "no-recovery"}, run, nil); !slices.Equal(got, []string{serversRestart}) {
 		t.Errorf("a failed server violates %q", got)
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/run/intercept"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
+	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -50,6 +51,7 @@ type programSearch struct {
 	core     *search.Core
 	job      job.Job
 	cluster  *scenariorun.Cluster
+	servers  rundir.About
 	workload *workloads.Instance
 	timeout  time.Duration // of an operation
 	began    time.Duration // in the time of the hunt
@@ -65,7 +67,9 @@ type programSearch struct {
 	// attempts has all cases but the replays, the clearest first.
 	attempts []*attempt
 	omitted  []string // what was not tried, and need not be
-	replays  int
+	// impossible has the situations that this cluster does not allow, each with the reason.
+	impossible map[string]string
+	replays    int
 	// lengthy has the scenarios that play beside the other cases.
 	lengthy []*sideRun
 	// startup is how long the programs of one scenario take to start.
@@ -82,14 +86,14 @@ type programSearch struct {
 // is nil if the program could not be tried at all.
 func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Report, err error) {
 	s := &programSearch{Options: o, core: core, job: j, usual: map[string][]intercept.Entry{}}
-	s.schedules = newSchedules()
+	s.schedules, s.impossible = newSchedules(), map[string]string{}
 	s.stopStarting = func() {}
 	s.timeout = spec.Subset(spec.RunOptions(), j.Test().Options).Duration("timeout")
 	if s.cluster, err = scenariorun.StartCluster(ctx, core.Session, j); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, s.replacePrograms(), s.cluster.Close(ctx)) }()
-	s.workload = s.cluster.Settings().Workload
+	s.workload, s.servers = s.cluster.Settings().Workload, s.cluster.About()
 	s.program = program(s.workload.Name)
 	s.began = core.Elapsed()
 	if err := core.Add(search.Entry{Repeat: Name}); err != nil {
@@ -143,7 +147,10 @@ func (s *programSearch) tryFaults(ctx context.Context, baselines []*attempt) err
 			return err
 		}
 	}
-	return s.confirm(ctx)
+	if err := s.confirm(ctx); err != nil {
+		return err
+	}
+	return s.tryLoss(ctx, baselines)
 }
 
 // add returns an attempt for each case.

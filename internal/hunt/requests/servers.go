@@ -1,10 +1,13 @@
 package requests
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/intercept"
 	"github.com/faultline-dev/faultline/internal/run/judge/classify"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -14,9 +17,25 @@ import (
 type serverFault string
 
 const (
-	restart  serverFault = "restart"
-	failover serverFault = "fail-over"
+	restart      serverFault = "restart"
+	lossyRestart serverFault = "restart that loses data"
+	powerCut     serverFault = "power cut"
+	failover     serverFault = "fail-over"
 )
+
+func (f serverFault) situation() string {
+	return map[serverFault]string{
+		restart: serversRestart, lossyRestart: serversForget, powerCut: powerFails, failover: serversFail,
+	}[f]
+}
+
+// restartKind returns what it means for these servers to be killed and started again.
+func (s *programSearch) restartKind() serverFault {
+	if classify.LossyRestart(s.servers) {
+		return lossyRestart
+	}
+	return restart
+}
 
 // outageLeases is the duration of an outage in which every session ends, and in which a client that counts its
 // retries by the lease gives up.
@@ -39,9 +58,10 @@ func (s *programSearch) serverFaults(baselines []*attempt) (all [][]*attempt) {
 			all = append(all, s.add(serverFaults, cases))
 		}
 	}
-	add(s.atRequests(baselines, restart, "kill:all", "all servers restart", moment))
+	add(s.atRequests(baselines, s.restartKind(), "kill:all", "all servers restart", moment))
 	if s.renews {
-		add(s.atRequests(baselines, restart, "kill:all", "all servers stay down beyond a lease", outageLeases*s.workload.Lease))
+		const words = "all servers stay down beyond a lease"
+		add(s.atRequests(baselines, s.restartKind(), "kill:all", words, outageLeases*s.workload.Lease))
 	}
 	takes := s.failoverTime()
 	if takes == 0 {
@@ -61,9 +81,18 @@ func (s *programSearch) possible(c faultCase) bool {
 		err = j.Fits(s.cluster.Settings().Cluster)
 	}
 	if err != nil {
-		s.omitted = append(s.omitted, fmt.Sprintf("a %s: %v", c.servers, err))
+		s.noteImpossible(c.servers, cmp.Or(errors.Unwrap(err), err)) // the row names the fault already
 	}
 	return err == nil
+}
+
+// noteImpossible lets the row of a fault say why it was not tried.
+func (s *programSearch) noteImpossible(f serverFault, why error) {
+	text := search.OneLine(why.Error())
+	if s.impossible[f.situation()] == "" {
+		s.omitted = append(s.omitted, fmt.Sprintf("a %s: %s", f, text))
+	}
+	s.impossible[f.situation()] = text
 }
 
 // atRequests returns a fault of nodes after each distinct request of the basic scenarios. The others reach

@@ -208,3 +208,6 @@ func (r *Record) Ledger(dir string) (verdict.Ledger, []findings.Finding) {
 	}
 	return l, found
 }
+
+// Rows returns the rows of the tables so far.
+func (r *Record) Rows() []verdict.Row { return r.rows }

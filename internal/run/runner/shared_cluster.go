@@ -38,6 +38,7 @@ func (s Session) startCluster(ctx context.Context, j job.Job) (*SharedCluster, e
 	t, err := s.prepare(ctx, j, dir.Path, false)
 	if err == nil {
 		t.Workloads = t.Workloads[:1] // each run on a shared cluster has one workload
+		t.first().Record.About = j.About()
 		err = t.defaults()
 	}
 	if err != nil {
@@ -54,6 +55,9 @@ func (s Session) startCluster(ctx context.Context, j job.Job) (*SharedCluster, e
 
 // Settings returns those of the run that has started the cluster.
 func (c *SharedCluster) Settings() *Settings { return &c.owner.first().settings }
+
+// About describes the nodes, with the settings and risks that they have reported.
+func (c *SharedCluster) About() rundir.About { return c.owner.first().learned.servers.about }
 
 // version returns the version that the nodes have reported, or else that of the job.
 func (c *SharedCluster) version() string { return c.owner.first().learned.servers.version }
@@ -131,7 +135,8 @@ func (c *SharedCluster) record(ctx context.Context, t Test) (m *member, err erro
 	started := &c.owner.first().learned
 	r.health.Inherit(c.owner.health)
 	m.learned.start.Preflight = started.start.AddTo(m.learned.start.Preflight)
-	m.learned.servers.promise = started.servers.promise // it may depend on the settings that the nodes have reported
+	// These may depend on the settings that the nodes have reported.
+	m.learned.servers.promise, m.learned.servers.about.Risks = started.servers.promise, c.About().Risks
 	r.fixSettings()
 	if t.first().Clients != nil {
 		defer r.endClients()

@@ -60,7 +60,7 @@ const (
 )
 
 var locks = []lock{
-	{"redis", []string{"redis.go", "renewal.go"}, map[string]string{"mode": "single"}, map[string][]string{
+	{"redis", []string{"redis.go", "renewal.go"}, map[string]string{"mode": "single", "fsync": "always"}, map[string][]string{
 		leaseFrees: {"drop:delete", "ignore:delete", "never:owner-deletes"},
 		stopsEarly: {"always:owner-renews", "never:lease-gone"},
 	}},

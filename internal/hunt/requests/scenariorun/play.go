@@ -48,7 +48,7 @@ func (c *Cluster) Play(ctx context.Context, j job.Job, runs string, o RunOptions
 	if err != nil {
 		return played, err
 	}
-	t.Prefix, t.Workloads[0].Clients = fmt.Sprintf("s%d-", number), o.Clients.Pool
+	t.Prefix, t.Workloads[0].Clients = fmt.Sprintf("%ss%d-", t.Prefix, number), o.Clients.Pool
 	if o.SharedFault != nil {
 		t.Faults = o.SharedFault.replaceNodeFaults(t.Faults)
 	}

@@ -1,0 +1,64 @@
+package requests
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/faultline-dev/faultline/checker/cause/guarantee"
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/clients/redis"
+	"github.com/faultline-dev/faultline/internal/explain/findings"
+	"github.com/faultline-dev/faultline/internal/run/job"
+	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/reports/rundir"
+	"github.com/faultline-dev/faultline/reports/verdict"
+)
+
+func TestTheSettingsOfTheServersDecideHowTheyLoseData(t *testing.T) {
+	for _, c := range []struct {
+		settings   options.Values
+		row, fault string
+		canBeSafe  bool
+	}{
+		{options.Values{"fsync": "always"}, powerFails, "disk:lose-unsynced", true},
+		{options.Values{"fsync": "everysec"}, powerFails, "disk:lose-unsynced", false},
+		{options.Values{"appendonly": "no"}, serversForget, "kill:all", false},
+	} {
+		s, _ := lockSearch()
+		s.servers.Risks = job.Risks(redis.System(), "8.8.0", c.settings, "")
+		loss, ok := s.lossCase(s.attempts)
+		if !ok || loss.situation(s.program) != c.row || !strings.Contains(loss.plan(), c.fault) {
+			t.Errorf("%v: tries %s", c.settings, loss.plan())
+		}
+		rows := s.situations()
+		if !slices.Contains(rows, c.row) || slices.Contains(rows, serversRestart) == (c.row == serversForget) {
+			t.Errorf("%v: the rows are %q", c.settings, rows)
+		}
+		for _, row := range []string{c.row, guarantee.InRestart} {
+			if why := s.untestableRow(row); (why == "") != c.canBeSafe {
+				t.Errorf("%v: %q is not tested because of %q", c.settings, row, why)
+			}
+		}
+	}
+}
+
+func TestOnlyAnImmediateRestartGivesTheTimeOfARestart(t *testing.T) {
+	s, _ := lockSearch()
+	for lasts, took := range map[time.Duration]time.Duration{moment: 3 * time.Second, 4 * time.Second: 7 * time.Second} {
+		restarts := s.add(serverFaults, s.atRequests(s.attempts[:1], restart, "kill:all", "", lasts))
+		restarts[0].Faults = []rundir.Fault{{Start: time.Second, End: time.Second + took}}
+	}
+	if got := s.restartTime(); got != 3*time.Second {
+		t.Errorf("a restart takes %v", got)
+	}
+}
+
+func TestARandomRunUsesTheRowOfServersThatLoseData(t *testing.T) {
+	o := findings.Occurrence{Anomaly: locks.DoubleHold, Limitation: guarantee.Crash}
+	got := RowsOfRun(o, rundir.Results{Workload: "lock"}, []verdict.Row{{Name: serversForget}})
+	if got[0] != serversForget {
+		t.Errorf("it violates %q", got)
+	}
+}
