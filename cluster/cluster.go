@@ -500,9 +500,17 @@ type Runtime interface {
 	Go(f func()) (wait func())
 }
 
+// Restricted is a cluster that can tell its user why it lacks capabilities.
+type Restricted interface {
+	Restriction() string
+}
+
 // Missing returns an error which says that the environment of c lacks a capability, for example
 // "the sim environment cannot recreate a node".
 func Missing(c Cluster, capability string) error {
+	if r, ok := c.(Restricted); ok {
+		return errors.New(r.Restriction())
+	}
 	environment, _, _ := strings.Cut(strings.TrimPrefix(fmt.Sprintf("%T", c), "*"), ".")
 	return fmt.Errorf("the %s environment cannot %s", environment, capability)
 }

@@ -9,7 +9,8 @@
 // One that cannot be injected or reverted ends the test with Fatal, so call them in the test's goroutine.
 //
 // [Cluster.Check] runs a workload under random faults. [faultlinetest.Linearizable] checks the operations
-// of your own goroutines. [Hunt] searches your own operations or your lock for bugs. See docs/go-tests.md.
+// of your own goroutines. [Hunt] searches your lock, your cache or your own operations for bugs, and [Run] tests a
+// lock or a cache under chosen faults. See docs/go-tests.md.
 package faultlinetc
 
 import (
@@ -17,6 +18,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -61,15 +63,29 @@ func Adopt(tb testing.TB, nodes ...tc.Container) *Cluster {
 		}
 		c.ids = append(c.ids, id)
 	}
-	engine, err := tc.NewDockerClientWithOpts(tb.Context())
+	var err error
+	c.adopted, _, err = adopt(tb, c.ids)
 	must(tb, err)
-	tb.Cleanup(func() { _ = engine.Close() })
-	c.adopted, err = adopted.Adopt(tb.Context(), engine.Client, c.ids, tb.Logf)
-	must(tb, err)
-	tb.Cleanup(c.adopted.Release)
 	env := nemesis.Env{Cluster: c.adopted, Timeout: adopted.Timeout}
 	c.env = env.Prepare(cluster.Real())
 	return c
+}
+
+// adopt prepares containers for faults, until release is called or the test ends.
+func adopt(tb testing.TB, ids []string) (c *adopted.Cluster, release func(), _ error) {
+	tb.Helper()
+	engine, err := tc.NewDockerClientWithOpts(tb.Context())
+	if err != nil {
+		return nil, nil, err
+	}
+	tb.Cleanup(func() { _ = engine.Close() })
+	c, err = adopted.Adopt(tb.Context(), engine.Client, ids, tb.Logf)
+	if err != nil {
+		return nil, nil, err
+	}
+	release = sync.OnceFunc(c.Release)
+	tb.Cleanup(release)
+	return c, release, nil
 }
 
 // WithDisk is an option for starting a container whose disk can fail. folder is the absolute path of its
@@ -110,10 +126,7 @@ func (c *Cluster) Check(tb testing.TB, s clients.System, w workloads.Workload, t
 	test.System, test.Workload, test.Addresses = s.Name, w.Name, addresses
 	test = withPasswordFile(tb, s, test)
 	if test.Nemesis == "" && test.Plan == "" {
-		test.Nemesis = "partition,kill,pause"
-		if len(c.ids) == 1 {
-			test.Nemesis = "partition:clients,kill,pause"
-		}
+		test.Nemesis = defaultFaults(len(c.ids) > 1)
 	}
 	if c.failover != "" && test.Options[rundir.FailoverOption] == "" {
 		test = test.Clone()
@@ -127,6 +140,14 @@ func (c *Cluster) Check(tb testing.TB, s clients.System, w workloads.Workload, t
 		c.failover = run.Test.Options[rundir.FailoverOption]
 	}
 	return run
+}
+
+// defaultFaults returns those of a test that names none. linked says whether the servers talk to each other.
+func defaultFaults(linked bool) string {
+	if linked {
+		return "partition,kill,pause"
+	}
+	return "partition:clients,kill,pause"
 }
 
 // withPasswordFile moves the option "password" into a file, since a run stores its options and reports print them.

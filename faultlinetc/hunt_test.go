@@ -28,10 +28,10 @@ type errorLog struct {
 
 func (l *errorLog) Errorf(format string, args ...any) { l.text += fmt.Sprintf(format, args...) }
 
-func redisStore(t *testing.T) faultlinetc.Store {
+func redisStore(t *testing.T, more ...tc.ContainerCustomizer) faultlinetc.Store {
 	t.Helper()
 	ready := tc.WithWaitStrategy(wait.ForLog("Ready to accept connections"))
-	server := startRedis(t, tc.WithExposedPorts("6379/tcp"), ready)
+	server := startRedis(t, append(more, tc.WithExposedPorts("6379/tcp"), ready)...)
 	return faultlinetc.Store{Container: server, System: redis.System()}
 }
 
@@ -75,7 +75,7 @@ func TestIntegrationHuntOperations(t *testing.T) {
 	for _, want := range []string{
 		"redeem: race condition", "3 of 3", "DEL k  [the request is held]", "A, then B", "this request: DEL k",
 		`Limits: faultline.Hunting{Only: "redeem,redeem"}`, "  return true, db.Del(ctx, c.Key).Err()",
-		"repeat: go test -count=1 -run '^TestIntegrationHuntOperations$'\n",
+		"repeat: FAULTLINE_SEED=0 go test -count=1 -run '^TestIntegrationHuntOperations$' github.com/faultline-dev/faultline/faultlinetc\n",
 	} {
 		if !strings.Contains(log.text, want) {
 			t.Errorf("the failure lacks %q:%s", want, log.text)

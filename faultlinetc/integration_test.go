@@ -55,7 +55,7 @@ func startRedis(t *testing.T, more ...tc.ContainerCustomizer) tc.Container {
 	image, err := builder.Ensure(t.Context(), images.Ref("redis", dockertest.DebianRedis))
 	must(t, err)
 	command := tc.WithCmd("--protected-mode", "no", "--dir", "/data", "--appendonly", "yes", "--appendfsync", "no")
-	server, err := tc.Run(t.Context(), image, append(more, command)...)
+	server, err := tc.Run(t.Context(), image, append([]tc.ContainerCustomizer{command}, more...)...)
 	tc.CleanupContainer(t, server, tc.StopTimeout(0))
 	must(t, err)
 	return server

@@ -38,6 +38,7 @@ var (
 
 // withoutFlags replaces the flags of the command in a message by the fields of faultline.Test.
 func withoutFlags(message string) string {
+	message = strings.ReplaceAll(message, "faultline hunt --client", "faultlinetc.Hunt")
 	message = optionFlag.ReplaceAllStringFunc(message, func(flag string) string {
 		match := optionFlag.FindStringSubmatch(flag)
 		name, value := match[1], match[2]

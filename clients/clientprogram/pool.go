@@ -183,7 +183,8 @@ func (s *seat) start(l *instance, t clients.Target) error {
 	p, d := s.pool, s.pool.driver
 	ctx, cancel := context.WithTimeout(p.ctx, crowded*d.settings.Start)
 	defer cancel()
-	r, err := d.route(t, p.cuts)
+	isGoroutine := d.system.Drivers.Program.Serve != nil // only its gateway can pause or kill it
+	r, err := d.route(t, p.cuts || isGoroutine)
 	if err != nil {
 		r.gateway.Close()
 		return err

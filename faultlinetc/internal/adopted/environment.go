@@ -43,31 +43,49 @@ func (c *Cluster) Addresses(s clients.System) (string, error) {
 func (c *Cluster) Environment() clients.Environment {
 	e := addressed.Environment()
 	e.Adopted = true
-	e.New = func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
-		reached, err := addressed.New(s)
-		if err != nil {
-			return nil, err
-		}
-		ctx, cancel := context.WithTimeout(ctx, Timeout)
-		defer cancel()
-		engine, err := c.engine.Info(ctx, client.InfoOptions{})
-		return run{c, reached, engine.Info.SystemTime}, err
-	}
+	e.New = func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) { return c.newRun(ctx, s) }
 	return e
+}
+
+// EnvironmentOf is like Environment, but knows the addresses and the credentials of a system. Hunts need that, since
+// they refuse tests with addresses.
+func (c *Cluster) EnvironmentOf(system clients.System, credentials clients.Access) (clients.Environment, error) {
+	addresses, err := c.Addresses(system)
+	e := c.Environment()
+	e.Name, e.Addressed, e.Options = "testcontainers", false, nil
+	e.New = func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
+		s.Addresses = addresses
+		r, err := c.newRun(ctx, s)
+		r.access.User, r.access.Password, r.access.Database = credentials.User, credentials.Password, credentials.Database
+		return r, err
+	}
+	return e, err
 }
 
 // run is the cluster during one run.
 type run struct {
 	*Cluster
 	reached *addressed.Cluster
+	access  clients.Access
 	began   string // by the engine's clock
+}
+
+func (c *Cluster) newRun(ctx context.Context, s clients.Setup) (run, error) {
+	reached, err := addressed.New(s)
+	if err != nil {
+		return run{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	engine, err := c.engine.Info(ctx, client.InfoOptions{})
+	return run{c, reached, reached.Access(), engine.Info.SystemTime}, err
 }
 
 // Nodes implements cluster.Cluster.
 func (r run) Nodes() []cluster.Node { return r.reached.Nodes() }
 
 // Access implements clients.Existing.
-func (r run) Access() clients.Access { return r.reached.Access() }
+func (r run) Access() clients.Access { return r.access }
 
 // Logs implements cluster.Logs, without the lines from before the run.
 func (r run) Logs(ctx context.Context, name string) (map[string]io.ReadCloser, error) {

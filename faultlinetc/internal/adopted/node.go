@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -76,11 +78,32 @@ func (c *Cluster) Kill(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if n.found.HostConfig.AutoRemove {
-		return fmt.Errorf("the engine would remove %s after a kill; start it without AutoRemove", name)
+	if err := n.restartable(); err != nil {
+		return err
 	}
 	n.killed.Store(true)
 	return c.group.Kill(ctx, name)
+}
+
+// Restartable returns an error unless all containers can start again after a kill, with the files that they had.
+func (c *Cluster) Restartable() error {
+	for _, n := range c.nodes {
+		if err := n.restartable(); err != nil {
+			return err
+		}
+		isTmpfs := func(m container.MountPoint) bool { return m.Type == mount.TypeTmpfs }
+		if len(n.found.HostConfig.Tmpfs) > 0 || slices.ContainsFunc(n.found.Mounts, isTmpfs) {
+			return fmt.Errorf("a restart would empty the tmpfs of %s; start it without one", n.pod.Name)
+		}
+	}
+	return nil
+}
+
+func (n *node) restartable() error {
+	if n.found.HostConfig.AutoRemove {
+		return fmt.Errorf("the engine would remove %s after a kill; start it without AutoRemove", n.pod.Name)
+	}
+	return nil
 }
 
 // Start implements cluster.Killer.

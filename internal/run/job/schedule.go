@@ -173,7 +173,7 @@ func (j Job) Fits(c cluster.Cluster) error {
 		if err == nil && f.Commands {
 			err = j.checkCommands(f, s.Arg)
 		}
-		if err != nil && j.test.Addresses != "" {
+		if err != nil && j.test.Addresses != "" && !j.on.Adopted {
 			err = fmt.Errorf("%w; for network faults, add --opt ssh=USER; for other faults, define your own commands with --faults FILE", err)
 		}
 		if err != nil {

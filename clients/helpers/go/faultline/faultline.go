@@ -112,22 +112,24 @@ type Operations struct {
 }
 
 // Serve performs faultline's operations until it closes standard input.
-func (o Operations) Serve() {
+func (o Operations) Serve() { Serve(o) }
+
+func (o Operations) program() program {
 	all := map[string]Operation{}
 	maps.Copy(all, o.Operations)
 	maps.Copy(all, o.Observers)
-	first := message{
-		"operations": slices.Sorted(maps.Keys(all)),
-		"observers":  append([]string{}, slices.Sorted(maps.Keys(o.Observers))...),
-		"retried":    o.Retried, "ordered": o.Ordered, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
+	p := newProgram("operations", o.Library, o.Connect, slices.Sorted(maps.Keys(all))...)
+	maps.Copy(p.first, message{
+		"observers": append([]string{}, slices.Sorted(maps.Keys(o.Observers))...),
+		"retried":   o.Retried, "ordered": o.Ordered, "setup": o.Setup != nil, "invariant": o.Invariant != nil,
 		"final": o.Final, "at_least_once": o.AtLeastOnce, "ignored_data": o.IgnoredData,
-	}
+	})
 	for field, hook := range map[string]Operation{"recovery": o.Recovery, "clock": o.SetClock} {
 		if name := "(" + field + ")"; hook != nil {
-			first[field], all[name] = name, hook
+			p.first[field], all[name] = name, hook
 		}
 	}
-	serve(first, o.Library, o.Connect, func(ctx context.Context, f string, r Request) (any, error) {
+	p.perform = func(ctx context.Context, f string, r Request) (any, error) {
 		switch {
 		case all[f] != nil:
 			return all[f](ctx, r)
@@ -135,7 +137,8 @@ func (o Operations) Serve() {
 			return o.Setup(ctx, r)
 		}
 		return o.Invariant(ctx, r)
-	})
+	}
+	return p
 }
 
 // Lock is a lock, a semaphore or a read-write lock. The program holds at most one at a time.
@@ -169,24 +172,26 @@ type Lock struct {
 	Library string
 }
 
-func (l Lock) describe() message {
-	first := message{
-		"operations": []string{"acquire", "release"}, "lock": cmp.Or(l.Promise, "exclusion"),
-		"renews": l.Renews, "waits": l.Waits, "shared": l.AcquireShared != nil, "reentrant": l.Reentrant,
-	}
-	if l.Held != nil {
-		first["operations"] = []string{"acquire", "release", "held"}
-	}
+// Serve performs faultline's operations until it closes standard input.
+func (l Lock) Serve() { Serve(l) }
+
+func (l Lock) program() program {
+	p := newProgram("lock", l.Library, l.Connect, "acquire", "release")
+	p.offer("held", l.Held != nil)
+	maps.Copy(p.first, message{
+		"lock": cmp.Or(l.Promise, "exclusion"), "renews": l.Renews, "waits": l.Waits,
+		"shared": l.AcquireShared != nil, "reentrant": l.Reentrant,
+	})
 	if l.Permits != 0 {
-		first["permits"] = l.Permits
+		p.first["permits"] = l.Permits
 	}
-	return first
+	p.perform = l.performer()
+	return p
 }
 
-// Serve performs faultline's operations until it closes standard input.
-func (l Lock) Serve() {
+func (l Lock) performer() performer {
 	var holder string
-	serve(l.describe(), l.Library, l.Connect, func(ctx context.Context, f string, r Request) (any, error) {
+	return func(ctx context.Context, f string, r Request) (any, error) {
 		if f == "held" {
 			if r.Owner != holder {
 				return false, nil
@@ -220,7 +225,7 @@ func (l Lock) Serve() {
 			return nil, nil
 		}
 		return l.Token(), nil
-	})
+	}
 }
 
 // Cache is a cache, for the workload cache, or for cache-aside with a store that faultline keeps.
@@ -240,10 +245,12 @@ type Cache struct {
 }
 
 // Serve performs faultline's operations until it closes standard input.
-func (c Cache) Serve() {
-	first := message{"operations": []string{"get", "set", "delete"}, "expiry": cmp.Or(c.Expiry, "not-late")}
-	first["staleness"] = c.Staleness.Seconds()
-	serve(first, c.Library, c.Connect, func(ctx context.Context, f string, r Request) (any, error) {
+func (c Cache) Serve() { Serve(c) }
+
+func (c Cache) program() program {
+	p := newProgram("cache cache-aside", c.Library, c.Connect, "get", "set", "delete")
+	p.first["expiry"], p.first["staleness"] = cmp.Or(c.Expiry, "not-late"), c.Staleness.Seconds()
+	p.perform = func(ctx context.Context, f string, r Request) (any, error) {
 		switch f {
 		case "set":
 			return nil, c.Set(ctx, r)
@@ -252,7 +259,8 @@ func (c Cache) Serve() {
 		}
 		value, err := c.Get(ctx, r)
 		return orNull(value), err
-	})
+	}
+	return p
 }
 
 // CacheAside is a store behind a cache, with your own strategy, for the workload cache-aside.
@@ -268,9 +276,12 @@ type CacheAside struct {
 }
 
 // Serve performs faultline's operations until it closes standard input.
-func (c CacheAside) Serve() {
-	first := message{"operations": []string{"read", "write", "load"}, "staleness": c.Staleness.Seconds()}
-	serve(first, c.Library, c.Connect, func(ctx context.Context, f string, r Request) (any, error) {
+func (c CacheAside) Serve() { Serve(c) }
+
+func (c CacheAside) program() program {
+	p := newProgram("cache-aside", c.Library, c.Connect, "read", "write", "load")
+	p.first["staleness"] = c.Staleness.Seconds()
+	p.perform = func(ctx context.Context, f string, r Request) (any, error) {
 		read := c.Read
 		switch f {
 		case "write":
@@ -280,7 +291,8 @@ func (c CacheAside) Serve() {
 		}
 		value, err := read(ctx, r)
 		return orNull(value), err
-	})
+	}
+	return p
 }
 
 // Counter is a counter, for the workload counter.
@@ -323,9 +335,12 @@ type Election struct {
 }
 
 // Serve performs faultline's operations until it closes standard input.
-func (e Election) Serve() {
-	first := message{"operations": []string{"campaign", "proclaim", "resign", "candidates"}, "renews": true}
-	serve(first, e.Library, e.Connect, func(ctx context.Context, f string, r Request) (any, error) {
+func (e Election) Serve() { Serve(e) }
+
+func (e Election) program() program {
+	p := newProgram("election", e.Library, e.Connect, "campaign", "proclaim", "resign", "candidates")
+	p.first["renews"] = true
+	p.perform = func(ctx context.Context, f string, r Request) (any, error) {
 		switch f {
 		case "campaign":
 			term, err := e.Campaign(ctx, r)
@@ -341,7 +356,8 @@ func (e Election) Serve() {
 			list = append(list, []any{term, names[term]})
 		}
 		return list, err
-	})
+	}
+	return p
 }
 
 // Register has keys with one value each, for the workload register.
@@ -1110,16 +1126,17 @@ func (w Workload[S]) check(history []Op) []message {
 	return found
 }
 
-// A Client is a Register, Set, Counter, Queue, Transactions, Bank, UniqueIDs or Workload.
+// A Client is one of the types that have the method Serve, such as a Lock, a Register or a Workload.
 type Client interface{ program() program }
 
 // Serve performs faultline's operations until it closes standard input, with the client that has the run's workload.
 func Serve(client Client, others ...Client) {
-	all := []program{client.program()}
-	for _, c := range others {
-		all = append(all, c.program())
+	out := os.Stdout
+	fmt.Fprintln(out) // the program may have printed half a line
+	os.Stdout = os.Stderr
+	if err := ServeOn(context.Background(), os.Stdin, out, client, others...); err != nil {
+		log.Fatal(err)
 	}
-	serveOneOf(all)
 }
 
 // A program is a client as the protocol sees it.
@@ -1155,60 +1172,70 @@ func seconds(s float64) time.Duration { return time.Duration(math.Round(s * floa
 // performer performs the operation f.
 type performer func(ctx context.Context, f string, r Request) (any, error)
 
-func serve(first message, library string, connect func(Cluster) error, perform performer) {
-	first["library"] = library
-	serveOneOf([]program{{first: first, connect: connect, perform: perform}})
-}
-
 // pipeBytes is what a pipe holds on Linux.
 const pipeBytes = 64 << 10
 
-func serveOneOf(all []program) {
-	in, out := bufio.NewReaderSize(os.Stdin, pipeBytes), &output{to: json.NewEncoder(os.Stdout)}
-	fmt.Fprintln(os.Stdout) // the program may have printed half a line
-	os.Stdout = os.Stderr
+// ServeOn is like Serve, for a client that runs in faultline's own process, as in a Go test. It returns at the end of
+// the input. The contexts of all operations derive from ctx.
+func ServeOn(ctx context.Context, from io.Reader, to io.Writer, client Client, others ...Client) error {
+	all := []program{client.program()}
+	for _, c := range others {
+		all = append(all, c.program())
+	}
+	in, out := bufio.NewReaderSize(from, pipeBytes), &output{to: json.NewEncoder(to)}
 	var hello struct {
 		Cluster
 		TTL, Timeout float64
 		Probe        bool
 	}
-	next := func() (json.RawMessage, error) { return in.ReadBytes('\n') }
-	first, err := next()
+	first, err := in.ReadBytes('\n')
 	if err = cmp.Or(err, json.Unmarshal(first, &hello)); err != nil {
-		log.Fatalf("start this program with: faultline run --client (%v)", err)
+		return fmt.Errorf("start this program with: faultline run --client (%w)", err)
 	}
 	p := all[max(0, slices.IndexFunc(all, func(p program) bool { return slices.Contains(p.workloads, hello.Workload) }))]
 	p.first["keep"], p.first["connects"], p.first["stacks"] = true, true, true
-	out.answer(p.first)
+	if err := out.answer(p.first); err != nil {
+		return err
+	}
 	c := hello.Cluster
 	c.TTL, c.Timeout, c.Lost = seconds(hello.TTL), seconds(hello.Timeout), func() { out.lose("") }
-	if onlyJudges := hello.Probe && p.first["custom"] != nil; !onlyJudges {
+	if !hello.Probe { // the addresses of a probe lead nowhere
 		if err := p.connect(c); err != nil {
-			log.Fatalf("cannot connect: %v", err)
+			return fmt.Errorf("cannot connect: %w", err)
 		}
-		out.answer(message{"ready": true})
+		if err := out.answer(message{"ready": true}); err != nil {
+			return err
+		}
 	}
-	for line, err := range requestsFrom(next, out.tell) {
+	return p.serve(ctx, in, out, c.Timeout)
+}
+
+// serve performs one operation after the other.
+func (p program) serve(ctx context.Context, in *bufio.Reader, out *output, timeout time.Duration) error {
+	for line, err := range requests(in, out) {
 		id, f, r, malformed := parse(line)
 		if err = cmp.Or(err, malformed); err != nil {
-			log.Fatalf("cannot read the next operation: %v", err)
+			return fmt.Errorf("cannot read the next operation: %w", err)
 		}
 		r.Lost = func() { out.lose(r.Owner) }
 		if f != "held" && !r.Nested {
 			out.begin(f, r.Owner)
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), max(c.Timeout, 2*r.Wait))
-		value, err := p.perform(ctx, f, r)
+		limited, cancel := context.WithTimeout(ctx, max(timeout, 2*r.Wait))
+		value, err := p.perform(limited, f, r)
 		cancel()
+		answer := message{"id": id, "type": "ok", "value": value}
 		switch {
-		case err == nil:
-			out.answer(message{"id": id, "type": "ok", "value": value})
 		case errors.Is(err, ErrRefused):
-			out.answer(message{"id": id, "type": "fail", "error": err.Error()})
-		default:
-			out.answer(message{"id": id, "type": "info", "error": err.Error()})
+			answer = message{"id": id, "type": "fail", "error": err.Error()}
+		case err != nil:
+			answer = message{"id": id, "type": "info", "error": err.Error()}
+		}
+		if err := out.answer(answer); err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
 // stepsPattern matches a call "(steps)" up to its argument, which is too long to be read once more.
@@ -1246,7 +1273,7 @@ func parse(request json.RawMessage) (id int64, f string, r Request, err error) {
 	return line.ID, line.F, r, nil
 }
 
-// output owns standard output. It reports the loss of a lock once, and only after its grant.
+// output sends all messages to faultline. It reports the loss of a lock once, and only after its grant.
 type output struct {
 	mu              sync.Mutex
 	to              *json.Encoder
@@ -1263,19 +1290,22 @@ func (o *output) begin(f, owner string) {
 	}
 }
 
-func (o *output) answer(m message) {
+func (o *output) answer(m message) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.send(m)
+	if err := o.to.Encode(m); err != nil {
+		return fmt.Errorf("cannot answer: %w", err)
+	}
 	if o.acquiring && m["type"] != "ok" {
 		o.owner = ""
 	}
 	o.acquiring = false
 	o.report()
+	return nil
 }
 
 // tell sends a message that is no answer to an operation.
-func (o *output) tell(m map[string]any) {
+func (o *output) tell(m message) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.send(m)
@@ -1296,25 +1326,12 @@ func (o *output) report() {
 	}
 }
 
-func (o *output) send(m message) {
-	if err := o.to.Encode(m); err != nil {
-		log.Fatalf("cannot answer: %v", err)
-	}
-}
+// send can fail only if faultline no longer listens. The next answer reports that.
+func (o *output) send(m message) { _ = o.to.Encode(m) }
 
-// Requests yields faultline's operations until the input ends. Meanwhile it answers each question for a stack, with
-// the lines at which the loop's body waits for a store. Only code that speaks the protocol without Serve needs it.
-func Requests(in *json.Decoder, send func(map[string]any)) iter.Seq2[json.RawMessage, error] {
-	return requestsFrom(func() (line json.RawMessage, _ error) {
-		err := in.Decode(&line)
-		return line, err
-	}, send)
-}
-
-// A lineReader returns faultline's next line.
-type lineReader func() (json.RawMessage, error)
-
-func requestsFrom(next lineReader, send func(map[string]any)) iter.Seq2[json.RawMessage, error] {
+// requests yields faultline's operations until the input ends. Meanwhile it answers each question for a stack, with
+// the lines at which the loop's body waits for a store.
+func requests(in *bufio.Reader, out *output) iter.Seq2[json.RawMessage, error] {
 	return func(yield func(json.RawMessage, error) bool) {
 		heading, _, _ := strings.Cut(string(debug.Stack()), "[")
 		operations, done := make(chan json.RawMessage), make(chan struct{})
@@ -1322,8 +1339,8 @@ func requestsFrom(next lineReader, send func(map[string]any)) iter.Seq2[json.Raw
 		var err error
 		go func() {
 			defer close(operations)
-			err = readRequests(next, operations, done, func(number int64) {
-				send(message{"stack": number, "frames": callersOfDriver(stackOf(heading))})
+			err = readRequests(in, operations, done, func(number int64) {
+				out.tell(message{"stack": number, "frames": callersOfDriver(stackOf(heading))})
 			})
 		}()
 		for line := range operations {
@@ -1337,9 +1354,9 @@ func requestsFrom(next lineReader, send func(map[string]any)) iter.Seq2[json.Raw
 	}
 }
 
-func readRequests(next lineReader, to chan<- json.RawMessage, done <-chan struct{}, sendStack func(int64)) error {
+func readRequests(in *bufio.Reader, to chan<- json.RawMessage, done <-chan struct{}, sendStack func(int64)) error {
 	for {
-		line, err := next()
+		line, err := in.ReadBytes('\n')
 		if err != nil {
 			return err
 		}

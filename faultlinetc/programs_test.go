@@ -1,0 +1,70 @@
+package faultlinetc
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	helper "github.com/faultline-dev/faultline/clients/helpers/go/faultline"
+)
+
+// converse gives a program some operations with a time limit of 50 ms, and returns what it has printed.
+func converse(t *testing.T, p Program, operations ...string) string {
+	t.Helper()
+	described, err := p.describe()
+	must(t, err)
+	in := strings.NewReader(`{"timeout":0.05}` + "\n" + strings.Join(operations, "\n") + "\n")
+	var out strings.Builder
+	must(t, described.on(func(helper.Cluster) Servers { return nil }).Serve(t.Context(), in, &out))
+	return out.String()
+}
+
+func connectNowhere(context.Context, Servers) (int64, error) { return 7, nil }
+
+func TestALockDeclaresAndAnswersLikeAClientProgram(t *testing.T) {
+	var granted context.Context
+	lock := Lock[int64]{
+		Connect: connectNowhere, Promise: "fenced-data", Shares: true, Token: func(client int64) int64 { return client },
+		Acquire: func(ctx context.Context, _ int64, h Hold) (bool, error) {
+			if h.Shared {
+				<-ctx.Done()
+				return false, ctx.Err()
+			}
+			granted = ctx //nolint:fatcontext // a library may keep it like this
+			return h.TTL == 2*time.Second, nil
+		},
+		Release: func(context.Context, int64, Hold) error { return nil },
+	}
+	got := converse(t, lock,
+		`{"id":1,"f":"acquire","key":"k","value":{"owner":"a","ttl":2}}`,
+		`{"id":2,"f":"acquire","key":"k","value":{"owner":"b","shared":true}}`)
+	for _, want := range []string{`"lock":"fenced-data"`, `"shared":true`, `"id":1,"type":"ok","value":7`, "deadline exceeded"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("the answers lack %s:\n%s", want, got)
+		}
+	}
+	if granted.Err() != nil {
+		t.Errorf("the context of a granted lock has ended: %v", granted.Err())
+	}
+	lock.Promise = ""
+	if got := converse(t, lock, `{"id":1,"f":"release"}`); !strings.Contains(got, `"lock":"exclusion",`) {
+		t.Errorf("the default promise is not that of the command:\n%s", got)
+	}
+}
+
+func TestIncompleteProgramsAreRefused(t *testing.T) {
+	fenced := Lock[int64]{
+		Connect: connectNowhere, Promise: "fenced-data",
+		Acquire: func(context.Context, int64, Hold) (bool, error) { return true, nil },
+		Release: func(context.Context, int64, Hold) error { return nil },
+	}
+	for want, p := range map[string]Program{
+		"needs Token": fenced, "Acquire and Release": Lock[int64]{}, "Set and Delete": Cache[int64]{Connect: connectNowhere},
+		"at least one operation": Operations[int64]{Connect: connectNowhere},
+	} {
+		if _, err := p.describe(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}

@@ -1,0 +1,55 @@
+package faultlinetc
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	tc "github.com/testcontainers/testcontainers-go"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/etcd"
+	helper "github.com/faultline-dev/faultline/clients/helpers/go/faultline"
+	"github.com/faultline-dev/faultline/clients/redis"
+)
+
+func storeOf(id string, s clients.System) Store {
+	return Store{Container: &tc.DockerContainer{ID: id}, System: s}
+}
+
+func TestStoresAreServersOfOneSystemOrOfDifferentOnes(t *testing.T) {
+	a, b, member := storeOf("a", redis.System()), storeOf("b", redis.System()), storeOf("c", etcd.System())
+	withPassword := b
+	withPassword.Password = "secret"
+	for want, stores := range map[string][]Store{
+		"2 <nil>":                   {a, b},
+		"1 <nil>":                   {a, member},
+		"at least one":              nil,
+		"store 2 has no Container":  {a, {System: redis.System()}},
+		"store 1 needs the System":  {storeOf("a", clients.System{})},
+		"store 2 is given twice":    {a, a},
+		"one server of each system": {a, b, member},
+		"the same User":             {a, withPassword},
+	} {
+		if got := fmt.Sprint(countNodes(stores)); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestMembersAreOneEntryOfServers(t *testing.T) {
+	at := helper.Cluster{Addresses: []string{"a:1", "b:1"}, URL: "http://a:1,http://b:1"}
+	for _, c := range []struct {
+		system clients.System
+		want   Servers
+	}{
+		{etcd.System(), Servers{"etcd": {"a:1,b:1", "http://a:1,http://b:1"}}},
+		{redis.System(), Servers{"redis": {"a:1", "redis://a:1"}, "redis2": {"b:1", "redis://b:1"}}},
+	} {
+		s := setup{nodes: 2, stores: []Store{storeOf("a", c.system), storeOf("b", c.system)}}
+		if got := s.servers(at); !maps.Equal(got, c.want) {
+			t.Errorf("got %v, want %v", got, c.want)
+		}
+	}
+}
