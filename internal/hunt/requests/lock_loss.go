@@ -1,6 +1,7 @@
 package requests
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/run/intercept"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/judge/classify"
+	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
@@ -54,12 +56,20 @@ func (s *programSearch) tryLoss(ctx context.Context, baselines []*attempt) error
 		if err := s.tryTogether(ctx, loss); err != nil {
 			return err
 		}
-		harmless := loss[0].outcome() == verdict.Passed && !classify.LossyPowerCut(s.servers)
-		if harmless || loss[0].showsLoss() || loss[0].outcome() == verdict.Violated {
+		if !s.deservesAnotherTry(loss[0]) {
 			break
 		}
 	}
 	return s.confirm(ctx)
+}
+
+// deservesAnotherTry reports whether the servers may have kept the lock by chance, or the programs were too slow to
+// reach the fault. After other runs without a verdict, the servers may be dead.
+func (s *programSearch) deservesAnotherTry(a *attempt) bool {
+	if !a.outcome().Decided() {
+		return a.Broken != nil
+	}
+	return classify.LossyPowerCut(s.servers) && a.outcome() != verdict.Violated && !a.showsLoss()
 }
 
 // lossCase returns the case in which the servers lose data, if the program is a lock that works without faults.
@@ -107,6 +117,8 @@ func (a *attempt) showsLoss() bool {
 func (s *programSearch) lossJob(c faultCase) (job.Job, error) {
 	t := s.job.Given()
 	t.Plan, t.Nemesis, t.Time = c.plan(), "", 0
+	// ZooKeeper never starts again if it loses the files of its first start, which is no fault of the lock.
+	t.Options[spec.FirstStartOption] = cmp.Or(t.Options[spec.FirstStartOption], "false")
 	if classify.LossyPowerCut(s.servers) && t.Options["ttl"] == "" {
 		t.Options["ttl"] = (s.workload.Lease + restartsPerLease*s.restartTime()).Round(time.Second).String()
 	}

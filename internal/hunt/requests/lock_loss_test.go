@@ -8,12 +8,18 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/cause/guarantee"
 	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/internal/explain/findings"
+	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/job"
+	"github.com/faultline-dev/faultline/internal/run/spec"
+	faults "github.com/faultline-dev/faultline/nemesis/all"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
+	"github.com/faultline-dev/faultline/workloads"
+	"github.com/faultline-dev/faultline/workloads/lock"
 )
 
 func TestTheSettingsOfTheServersDecideHowTheyLoseData(t *testing.T) {
@@ -60,5 +66,34 @@ func TestARandomRunUsesTheRowOfServersThatLoseData(t *testing.T) {
 	got := RowsOfRun(o, rundir.Results{Workload: "lock"}, []verdict.Row{{Name: serversForget}})
 	if got[0] != serversForget {
 		t.Errorf("it violates %q", got)
+	}
+}
+
+func TestALossIsNotTriedAgainOnServersThatMayBeDead(t *testing.T) {
+	s, singles := lockSearch()
+	s.servers.Risks = job.Risks(redis.System(), "8.8.0", options.Values{"fsync": "everysec"}, "")
+	a := singles[0]
+	for outcome, want := range map[verdict.Outcome]bool{verdict.Passed: true, verdict.Violated: false, verdict.Undecided: false} {
+		a.result.Case.Outcome = outcome
+		if s.deservesAnotherTry(a) != want {
+			t.Errorf("after a run that is %s, got %v", outcome, !want)
+		}
+	}
+}
+
+func TestAPowerCutSparesTheFilesOfTheFirstStart(t *testing.T) {
+	parts := spec.Parts{
+		Systems: []clients.System{redis.System()}, Workloads: []workloads.Workload{lock.Workload()}, Faults: faults.All(),
+		Environments: []clients.Environment{{Name: "docker", Images: true, Runs: func(clients.System) error { return nil }}},
+	}
+	j, err := job.Resolve(parts, spec.Test{System: "redis", Workload: "lock", Client: "lock", Nemesis: "none"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, _ := lockSearch()
+	s.job, s.core = j, &search.Core{Lab: search.Lab{Parts: parts}}
+	loss, _ := s.lossCase(s.attempts)
+	if j, err = s.lossJob(loss); err != nil || !j.SyncsSetup() {
+		t.Errorf("the job does not sync the first start: %v", err)
 	}
 }
