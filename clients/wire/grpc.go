@@ -8,10 +8,12 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 )
 
 const (
+	frameHeaderSize   = 9
 	messageHeaderSize = 5    // of gRPC: a flag for compression, and a length
 	initialTableSize  = 4096 // of HPACK
 )
@@ -27,11 +29,11 @@ type grpc struct {
 
 // frameReader reads the frames of one side.
 type frameReader struct {
+	source  bytes.Reader
+	framer  *http2.Framer
 	decoder *hpack.Decoder
 	headers map[string]string // of the current block, as far as they are needed
 	last    bool              // that block ends its stream
-	// unfinished is the stream of a block that the next frame must continue, or 0.
-	unfinished uint32
 }
 
 // A stream is one call.
@@ -51,7 +53,7 @@ func newGRPC() *grpc {
 	g := &grpc{streams: map[uint32]*stream{}}
 	for i := range g.sides {
 		r := &g.sides[i]
-		r.headers = map[string]string{}
+		r.framer, r.headers = http2.NewFramer(nil, &r.source), map[string]string{}
 		r.decoder = hpack.NewDecoder(initialTableSize, func(f hpack.HeaderField) {
 			switch f.Name {
 			case ":path", "content-type", "grpc-status", "grpc-message":
@@ -68,50 +70,52 @@ func (g *grpc) next(from Side, b []byte) (Message, error) {
 	if from == Client && !g.greeted {
 		return g.preface(b)
 	}
-	f, size, err := readFrame(b)
-	if size == 0 {
-		return Message{}, err
+	if len(b) < frameHeaderSize {
+		return Message{}, nil
+	}
+	size := frameHeaderSize + int(binary.BigEndian.Uint32(b)>>8)
+	if len(b) < size {
+		return Message{}, nil
 	}
 	r := &g.sides[from]
-	continues := f.kind == frameContinuation
-	if continues && f.stream != r.unfinished || !continues && r.unfinished != 0 {
-		return Message{}, errLost
+	r.source.Reset(b[:size])
+	frame, err := r.framer.ReadFrame()
+	if err != nil {
+		return Message{}, err
 	}
 	var m Message
-	switch f.kind {
-	case frameHeaders:
-		r.last = f.has(flagEndStream)
-		m, err = g.headers(from, f)
-	case frameContinuation:
-		m, err = g.headers(from, f)
-	case frameData:
+	switch f := frame.(type) {
+	case *http2.HeadersFrame:
+		r.last = f.StreamEnded()
+		m, err = g.headers(from, f.StreamID, f.HeaderBlockFragment(), f.HeadersEnded())
+	case *http2.ContinuationFrame:
+		m, err = g.headers(from, f.StreamID, f.HeaderBlockFragment(), f.HeadersEnded())
+	case *http2.DataFrame:
 		m, err = g.data(from, f)
-	case frameReset:
-		m = g.end(from, f.stream, f.resetReason(), "")
+	case *http2.RSTStreamFrame:
+		m = g.end(from, f.StreamID, f.ErrCode.String(), "")
 	}
 	m.Size = size
 	return m, err
 }
 
 func (g *grpc) preface(b []byte) (Message, error) {
-	g.greeted = bytes.HasPrefix(b, []byte(clientPreface))
+	g.greeted = bytes.HasPrefix(b, []byte(http2.ClientPreface))
 	switch {
 	case g.greeted:
-		return Message{Size: len(clientPreface)}, nil
-	case strings.HasPrefix(clientPreface, string(b)):
+		return Message{Size: len(http2.ClientPreface)}, nil
+	case strings.HasPrefix(http2.ClientPreface, string(b)):
 		return Message{}, nil
 	}
 	return Message{}, errLost
 }
 
-func (g *grpc) headers(from Side, f http2Frame) (m Message, err error) {
-	r, id := &g.sides[from], f.stream
-	r.unfinished = id
-	_, err = r.decoder.Write(f.payload)
-	if err != nil || !f.has(flagEndHeaders) {
+func (g *grpc) headers(from Side, id uint32, fragment []byte, complete bool) (m Message, err error) {
+	r := &g.sides[from]
+	_, err = r.decoder.Write(fragment)
+	if err != nil || !complete {
 		return m, err
 	}
-	r.unfinished = 0
 	switch {
 	case from == Client && g.streams[id] == nil:
 		if !strings.HasPrefix(r.headers["content-type"], "application/grpc") || len(g.streams) >= maxRemembered {
@@ -145,12 +149,12 @@ func (g *grpc) end(from Side, id uint32, status, detail string) Message {
 }
 
 // data reports the first request, reply or push that a frame completes.
-func (g *grpc) data(from Side, f http2Frame) (first Message, _ error) {
-	s := g.streams[f.stream]
+func (g *grpc) data(from Side, f *http2.DataFrame) (first Message, _ error) {
+	s := g.streams[f.StreamID]
 	if s == nil || s.method.plumbing {
 		return first, nil
 	}
-	b := slices.Concat(s.partial[from], f.payload)
+	b := slices.Concat(s.partial[from], f.Data())
 	for len(b) >= messageHeaderSize {
 		size := messageHeaderSize + int64(binary.BigEndian.Uint32(b[1:]))
 		if int64(len(b)) < size {
@@ -161,7 +165,7 @@ func (g *grpc) data(from Side, f http2Frame) (first Message, _ error) {
 		if from == Server {
 			m = s.answer(m, topic)
 		} else {
-			m.Access, m.Independent = etcdAccess(m.Name), f.has(flagEndStream)
+			m.Access, m.Independent = etcdAccess(m.Name), f.StreamEnded()
 			if first.Kind == Plumbing {
 				g.requests++
 				m.ID = g.requests

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"golang.org/x/text/encoding/charmap"
+
 	"github.com/faultline-dev/faultline/history/decimal"
 	"github.com/faultline-dev/faultline/history/internal/syntax"
 )
@@ -42,7 +44,7 @@ func (v *decoded) String(text []byte) string {
 	}
 	s := string(text)
 	if !utf8.ValidString(s) {
-		s = fromLatin1(text)
+		s, _ = charmap.ISO8859_1.NewDecoder().String(s) // each byte has a character of its own
 		v.Latin = true
 	} else if utf8.RuneCountInString(s) != len(s) {
 		v.unicode = true
@@ -203,13 +205,4 @@ func sortSet(set []any) {
 // Blank reports whether a node is missing, null or the empty string.
 func Blank(t *syntax.Tape, at int) bool {
 	return at == 0 || t.Nodes[at].Kind == syntax.Null || t.IsText(at) && len(t.Text(at)) == 0
-}
-
-// fromLatin1 decodes ISO 8859-1, in which each byte is the number of its character.
-func fromLatin1(text []byte) string {
-	characters := make([]rune, len(text))
-	for i, b := range text {
-		characters[i] = rune(b)
-	}
-	return string(characters)
 }

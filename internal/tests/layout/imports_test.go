@@ -10,13 +10,14 @@ import (
 // Users compile all that these packages import, whether they call it or not. `make compile-speed` measures how long
 // that takes. The lists have patterns for the function matches.
 const (
-	// ofHistories decodes UTF-16.
+	// ofHistories decodes UTF-16 and ISO 8859-1.
 	ofHistories = "golang.org/x/text/encoding golang.org/x/text/encoding/internal/... golang.org/x/text/encoding/unicode " +
-		"golang.org/x/text/internal/utf8internal golang.org/x/text/runes golang.org/x/text/transform "
+		"golang.org/x/text/encoding/charmap golang.org/x/text/internal/utf8internal golang.org/x/text/runes golang.org/x/text/transform "
 	ofCheckers = ofHistories + "golang.org/x/sync/... golang.org/x/sys/... github.com/anishathalye/porcupine/... "
 	// ofRequests has the codecs of PostgreSQL and gRPC, without their drivers.
 	ofRequests = "github.com/jackc/pgx/v5/pgproto3 github.com/jackc/pgx/v5/internal/pgio github.com/jackc/pgx/v5/internal/iobufpool " +
-		"golang.org/x/net/http2/hpack google.golang.org/protobuf/encoding/protowire google.golang.org/protobuf/internal/... "
+		"golang.org/x/net/... golang.org/x/text/secure/bidirule golang.org/x/text/unicode/... " +
+		"google.golang.org/protobuf/encoding/protowire google.golang.org/protobuf/internal/... "
 	// ofRuns adds the files of schedules, and the load of the machine.
 	ofRuns = ofCheckers + ofRequests + "go.yaml.in/yaml/v3 github.com/shirou/gopsutil/v4/... github.com/tklauser/... " +
 		"github.com/ebitengine/purego/... "
