@@ -18,10 +18,10 @@ go test -vet=off -c -o "$TMPDIR/test"
 READS=serializable "$TMPDIR/test" -test.timeout 5m >"$TMPDIR/log" 2>&1 || true
 wait $!
 for expected in 'FAIL: TestReads' 'stale read' 'Repeat: FAULTLINE_SEED=[0-9]* go test' \
-	'FAIL: TestOwnModel' 'cannot come next' 'partition of n' 'Report: .*index.html'; do
+	'FAIL: TestObject' 'does not allow in the state' 'FAIL: TestOwnModel' 'cannot come next' 'partition of n' 'Report: .*index.html'; do
 	grep -q "$expected" "$TMPDIR/log" || { cat "$TMPDIR/log"; echo "the output lacks: $expected"; exit 1; }
 done
-echo "Serializable reads have failed both tests, as they must."
+echo "Serializable reads have failed all three tests, as they must."
 
 # One hunt at a time, since holders miss their leases on a busy machine.
 go test -vet=off -c -o "$TMPDIR/locks" ./locks
