@@ -45,7 +45,7 @@ var (
 		{"Lock check-then-delete", inLease, "DEL", nil},
 		{"Lock late-expiry", freeAgain, "SETNX", nil},
 		{"Lock", "", "", map[int]requests.Answer{
-			0: requests.Yes, 1: requests.Yes, 2: requests.Yes, 4: requests.Limit, inRestart: requests.Limit,
+			0: requests.Yes, 1: requests.Limit, 2: requests.Yes, 4: requests.Limit, inRestart: requests.Limit,
 		}},
 		{"Cache invalidates-first", staleForEver, "SET store:k", nil},
 		{"Cache", "", "", map[int]requests.Answer{0: requests.Yes, 2: requests.Limit}},

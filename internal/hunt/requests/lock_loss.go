@@ -32,7 +32,7 @@ const (
 func (s *programSearch) tryLoss(ctx context.Context, baselines []*attempt) error {
 	c, ok := s.lossCase(baselines)
 	if !ok || ctx.Err() != nil || !s.wantsLoss(c) {
-		return nil
+		return nil //nolint:nilerr // an interrupted search ends without an error
 	}
 	j, err := s.lossJob(c)
 	if err == nil {
