@@ -47,10 +47,9 @@ type GoOptions struct {
 
 // GoResult is the result of GoModel.Check.
 type GoResult struct {
-	// Parts are those that the search has finished, or has given up at a limit.
-	Parts []*Part
-	// Skipped counts the other parts.
-	Skipped int
+	// Parts lacks those in which a step has not returned in time. Hanging counts them.
+	Parts   []*Part
+	Hanging int
 	// Err is set if the model has failed, which its author must correct.
 	Err error
 }
@@ -126,10 +125,10 @@ const (
 	hangTime = 500 * time.Millisecond
 )
 
-// checkParts decides the parts on all processors.
+// checkParts decides the parts on all processors. It returns when no step is in progress any more, unless the model hangs.
 func checkParts(ctx context.Context, parts []*Part, o GoOptions) GoResult {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	searching, stop := context.WithCancel(ctx)
+	defer stop()
 	workers := min(len(parts), runtime.GOMAXPROCS(0))
 	mostWorkers := min(len(parts), workers+spareWorkers)
 	o.Memory /= int64(mostWorkers)
@@ -137,23 +136,23 @@ func checkParts(ctx context.Context, parts []*Part, o GoOptions) GoResult {
 	ended := make(chan *Part, len(parts))
 	work := func() {
 		for i := int(taken.Add(1)) - 1; i < len(parts); i = int(taken.Add(1)) - 1 {
-			parts[i].decide(ctx, o, i == 0)
+			parts[i].decide(ctx, searching, o, i == 0)
 			ended <- parts[i]
 		}
 	}
 	for range workers {
 		go work()
 	}
-	r := GoResult{Skipped: len(parts)}
+	r := GoResult{Hanging: len(parts)}
 	ticker := time.NewTicker(hardPartTime)
 	defer ticker.Stop()
-	var end <-chan time.Time // of the wait for the other parts
-	for isStuck, limit := false, ctx.Done(); r.Skipped > 0 && r.Err == nil; {
+	var impatient, hung <-chan time.Time
+	for isStuck, limit := false, ctx.Done(); r.Hanging > 0; {
 		select {
 		case part := <-ended:
-			r.Parts, r.Skipped, r.Err, isStuck = append(r.Parts, part), r.Skipped-1, part.err, false
-			if part.verdict == checker.Invalid && end == nil {
-				end = time.After(o.Patience)
+			r.Parts, r.Hanging, r.Err, isStuck = append(r.Parts, part), r.Hanging-1, cmp.Or(r.Err, part.err), false
+			if impatient == nil && (part.verdict == checker.Invalid || part.err != nil) {
+				impatient = time.After(o.Patience)
 			}
 		case <-ticker.C:
 			if isStuck && workers < mostWorkers {
@@ -161,9 +160,11 @@ func checkParts(ctx context.Context, parts []*Part, o GoOptions) GoResult {
 				go work()
 			}
 			isStuck = true
+		case <-impatient:
+			stop()
 		case <-limit:
-			limit, end = nil, time.After(hangTime)
-		case <-end:
+			limit, hung = nil, time.After(hangTime)
+		case <-hung:
 			return r
 		}
 	}
@@ -173,7 +174,7 @@ func checkParts(ctx context.Context, parts []*Part, o GoOptions) GoResult {
 // Verdict returns the verdict on all parts.
 func (r GoResult) Verdict() checker.Verdict {
 	verdict := checker.Valid
-	if r.Skipped > 0 {
+	if r.Hanging > 0 {
 		verdict = checker.Unknown
 	}
 	for _, part := range r.Parts {
@@ -207,7 +208,7 @@ func (r GoResult) Describe(ctx context.Context, h *history.History, source func(
 		return failed(h, r.Err)
 	}
 	found, _ := checker.Find(ctx, h, engine, 0)
-	all := report{h: h, found: found, alone: aloneUntil(h), Detail: Detail{Keys: r.Skipped}, open: r.Skipped}
+	all := report{h: h, found: found, alone: aloneUntil(h), Detail: Detail{Keys: r.Hanging}, open: r.Hanging}
 	for _, part := range slices.SortedStableFunc(slices.Values(r.Parts), byViolation) {
 		t := partTeller{part, func(call int) int { return source(part, call) }}
 		key := ""

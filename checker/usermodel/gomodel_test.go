@@ -1,6 +1,7 @@
 package usermodel_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -42,9 +43,11 @@ func TestHardPartsLetAnIllegalOneBeFound(t *testing.T) {
 		ops = append(ops, hardPart(client)...)
 	}
 	ops = append(ops, porcupine.Operation{ClientId: hardParts, Input: 0, Output: -1})
-	r := sums.Check(t.Context(), ops, usermodel.GoOptions{Budget: checker.Budget{Time: 20 * time.Second}})
-	if r.Verdict() != checker.Invalid || r.Skipped != hardParts {
-		t.Errorf("got %v with %d unfinished parts", r.Verdict(), r.Skipped)
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	r := sums.Check(ctx, ops, usermodel.GoOptions{})
+	if r.Verdict() != checker.Invalid || ctx.Err() != nil {
+		t.Errorf("got %v; want the illegal part before the time limit", r.Verdict())
 	}
 }
 

@@ -2,6 +2,7 @@ package usermodel
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -42,8 +43,9 @@ func (p *Part) violatedAt() int64 {
 	return min(p.Operations[p.witness.Culprit].Return, Never-1)
 }
 
-// decide searches the part. One part also tries whether the model is fit for a search.
-func (p *Part) decide(ctx context.Context, o GoOptions, triesModel bool) {
+// decide searches the part until `searching` is done. What it has found is explained even then. One part also tries
+// whether the model is fit for a search.
+func (p *Part) decide(ctx, searching context.Context, o GoOptions, triesModel bool) {
 	defer func() {
 		switch cause := recover(); {
 		case cause == nil:
@@ -53,18 +55,21 @@ func (p *Part) decide(ctx context.Context, o GoOptions, triesModel bool) {
 			p.err = fmt.Errorf("the model panics: %v", cause)
 		}
 	}()
-	if ctx.Err() != nil {
-		return
-	}
 	if triesModel {
 		if err := p.tryModel(ctx); err != nil && ctx.Err() == nil { // afterwards, StepContext may refuse all steps
 			p.err = err
 			return
 		}
 	}
+	if searching.Err() != nil {
+		return
+	}
 	problem := p.problem(ctx)
 	problem.KeepsOrder = o.ConfirmsValid
-	r := problem.Find(ctx, o.Memory)
+	r := problem.Find(searching, o.Memory)
+	if errors.Is(r.Err, context.Canceled) {
+		return
+	}
 	problem = lenient(problem)
 	if r.Verdict == checker.Invalid && p.doubted != nil {
 		culprit := p.Operations[problem.Witness(ctx, r).Culprit]

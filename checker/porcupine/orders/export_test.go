@@ -5,6 +5,3 @@ func (p Problem) WithHorizon(levels int) Problem {
 	p.horizon = levels
 	return p
 }
-
-// Steps returns how many steps the model has computed.
-func (r Result) Steps() int { return r.steps }

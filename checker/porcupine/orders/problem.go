@@ -47,8 +47,6 @@ type Result struct {
 	// Order has the calls that take effect, if the verdict is valid and Problem.KeepsOrder is set.
 	Order []int
 
-	// steps counts the steps that the model has computed.
-	steps int
 	// deadEnd is set if the verdict is invalid. Problem.Witness completes it.
 	deadEnd *Witness
 }

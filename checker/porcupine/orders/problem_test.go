@@ -234,13 +234,14 @@ func appends(rounds, clients int, equal func(a, b any) bool) orders.Problem {
 
 func TestManyStatesWithoutAHashNeedFewComparisons(t *testing.T) {
 	t.Parallel()
+	const states = 6 * 6 * 6 * 6 * 6 // after five rounds of three calls
 	comparisons := 0
 	r := appends(5, 3, func(a, b any) bool {
 		comparisons++
 		return slices.Equal(a.([]int), b.([]int))
 	}).Find(t.Context(), 0)
-	if r.Verdict != checker.Invalid || comparisons > r.Steps() {
-		t.Errorf("got %v after %d comparisons for %d steps; want fewer comparisons", r.Verdict, comparisons, r.Steps())
+	if r.Verdict != checker.Invalid || comparisons > 3*states {
+		t.Errorf("got %v after %d comparisons; want only a few for each of %d states", r.Verdict, comparisons, states)
 	}
 }
 

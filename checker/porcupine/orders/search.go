@@ -66,7 +66,6 @@ func run[S slotSet](ctx context.Context, p Problem, t *timeline, bytes int64) (r
 	s.reset(p)
 	s.timeline, s.stop, s.bytes = t, ctx.Err, bytes
 	s.takeTurns()
-	r.steps = s.steps
 	if !s.isComplete {
 		r.Stuck, r.Passed = int(t.certain[s.furthest].call), int(s.furthest)
 	}

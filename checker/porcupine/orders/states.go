@@ -35,7 +35,6 @@ type stepper struct {
 	recent []step
 	shift  int
 	lastID uint64
-	steps  int
 	// compared counts the steps in which Equal was asked whether the state is unchanged, and unchanged its answers "yes".
 	compared, unchanged int
 }
@@ -61,7 +60,6 @@ func (s *stepper) step(from *state, call int32) *step {
 	if known.from == from.id && known.call == call {
 		return known
 	}
-	s.steps++
 	next, legal := s.Step(from.value, int(call), s.upcoming)
 	known.from, known.call, known.legal, known.isCompared = from.id, call, legal, false
 	switch {

@@ -37,7 +37,7 @@ func (c Checked) Explain(ctx context.Context, title string) (e Explanation, _ er
 	if illegal == nil {
 		shown = c.beginning()
 	} else {
-		c.Parts, c.Skipped = []*usermodel.Part{illegal}, 0
+		c.Parts, c.Hanging = []*usermodel.Part{illegal}, 0
 		shown, where = around(illegal), "the %s operations around the violation"
 	}
 	x, err := c.excerptOf(shown)
