@@ -218,7 +218,7 @@ func (w Witness) Beginning(init string) string {
 	case w.Earlier == 0:
 		return fmt.Sprintf("The key begins in the state %s.", init)
 	case w.HasOtherStarts:
-		return fmt.Sprintf("After %s, the key was in the state %s, or in another one that fits no better.", earlier, init)
+		return fmt.Sprintf("After %s, the key can have been in the state %s. Their other orders fail too.", earlier, init)
 	}
 	return fmt.Sprintf("After %s, the key was in the state %s.", earlier, init)
 }
