@@ -57,7 +57,7 @@ func (s *search[S]) perform(t task) {
 	s.current, s.isGuessing = t.place, t.stage == guessing
 	switch t.stage {
 	case guessing:
-		s.tasks.push(t.place, widening)
+		s.tasks.pushWidening(t.place)
 		s.guess(t.place)
 		return
 	case widening:
@@ -120,6 +120,19 @@ type tasks struct {
 
 func (q *tasks) push(at place, stage int32) { q.stack = append(q.stack, task{at, stage, q.debt}) }
 
+// A wrong choice can be followed by so many orders of other calls that a dive would never come back to it. So after
+// patientTasks without progress, each further departure from a guess adds wideningDebt. Orders with few departures then
+// come first, even if they branch off earlier (Harvey & Ginsberg 1995).
+const patientTasks, wideningDebt = 512, 16
+
+func (q *tasks) pushWidening(at place) {
+	if q.stuck < patientTasks {
+		q.push(at, widening)
+	} else {
+		heap.Push(&q.postponed, task{at, widening, q.debt + wideningDebt})
+	}
+}
+
 // postpone adds the next stage of a task that tries optional calls.
 func (q *tasks) postpone(t task) {
 	heap.Push(&q.postponed, task{t.place, max(t.stage+1, firstOptional), t.debt + optionalDebt})
@@ -174,9 +187,14 @@ func (s *search[S]) upcomingSteps(yield func(state any, call int) bool) {
 	if !s.yieldSteps(s.current, yield) {
 		return
 	}
-	next := s.tasks.stack[max(0, len(s.tasks.stack)-s.tasks.stuck/tasksPerVisit):]
-	for _, t := range slices.Backward(next) {
-		if !s.remembers(t.place) || !s.yieldSteps(t.place, yield) {
+	count := s.tasks.stuck / tasksPerVisit
+	for _, t := range slices.Backward(s.tasks.stack[max(0, len(s.tasks.stack)-count):]) {
+		if s.remembers(t.place) && !s.yieldSteps(t.place, yield) {
+			return
+		}
+	}
+	for _, t := range s.tasks.postponed[:min(count, len(s.tasks.postponed))] { // the top of a heap comes about first
+		if s.remembers(t.place) && !s.yieldSteps(t.place, yield) {
 			return
 		}
 	}

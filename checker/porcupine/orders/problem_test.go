@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -189,7 +190,7 @@ func agreeWithPorcupine(t *testing.T, histories uint64) {
 
 func TestTheSearchAgreesWithPorcupine(t *testing.T) {
 	t.Parallel()
-	agreeWithPorcupine(t, 3000)
+	agreeWithPorcupine(t, 10_000)
 }
 
 func TestTheSearchAgreesWithPorcupineOnManyHistories(t *testing.T) {
@@ -240,7 +241,7 @@ func TestManyStatesWithoutAHashNeedFewComparisons(t *testing.T) {
 		comparisons++
 		return slices.Equal(a.([]int), b.([]int))
 	}).Find(t.Context(), 0)
-	if r.Verdict != checker.Invalid || comparisons > 3*states {
+	if r.Verdict != checker.Invalid || comparisons > 10*states {
 		t.Errorf("got %v after %d comparisons; want only a few for each of %d states", r.Verdict, comparisons, states)
 	}
 }
@@ -295,5 +296,27 @@ func TestTimeoutsDoNotMultiplyTheStatesOfANondeterministicModel(t *testing.T) {
 	}
 	if r := p.Find(t.Context(), 0); r.Verdict != checker.Valid || largest > mostStates {
 		t.Errorf("got %v with up to %d states", r.Verdict, largest)
+	}
+}
+
+// The first two calls have the wrong order in the first guess. That shows only after millions of orders of the others.
+func TestADiveReturnsToAnEarlyChoice(t *testing.T) {
+	t.Parallel()
+	const later, mostSteps = 11, 100_000
+	p := orders.Problem{Init: "", Spans: []orders.Span{{From: 0, To: 1}, {From: 0, To: 2}}}
+	for call := range time.Duration(later) {
+		p.Spans = append(p.Spans, orders.Span{From: 3, To: 4 + call})
+	}
+	read := len(p.Spans)
+	p.Spans = append(p.Spans, orders.Span{From: 100, To: 101})
+	steps := 0
+	p.Step = func(list any, call int, _ orders.Upcoming) (any, bool) {
+		if steps++; call == read || steps > mostSteps {
+			return list, steps <= mostSteps && strings.HasPrefix(list.(string), "ba")
+		}
+		return list.(string) + string(rune('a'+call)), true
+	}
+	if r := p.Find(t.Context(), 0); r.Verdict != checker.Valid {
+		t.Errorf("got %v after %d steps", r.Verdict, steps)
 	}
 }

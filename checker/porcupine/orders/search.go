@@ -139,20 +139,16 @@ func (s *search[S]) guess(at place) {
 			s.follow(at, rank, &v.state)
 			return
 		}
-		step := s.step(&v.state, c.call)
-		if !step.legal && rank == at.level && s.wasIdle(at) {
+		switch step := s.step(&v.state, c.call); {
+		case step.legal && step.next.id == v.state.id && rank != at.level:
+			add(&v.idle, c.slot)
+		case step.legal:
+			s.follow(at, rank, &step.next)
+			return
+		case rank == at.level && s.wasIdle(at):
 			s.follow(at, rank, &v.state)
 			return
 		}
-		if !step.legal {
-			continue
-		}
-		if step.next.id == v.state.id && rank != at.level {
-			add(&v.idle, c.slot)
-			continue
-		}
-		s.follow(at, rank, &step.next)
-		return
 	}
 }
 

@@ -75,4 +75,18 @@ var _ = func(t *testing.T, server tc.Container, model porcupine.Model, recorded 
 	faultlinetest.CheckOperations(t, model, recorded)
 }
 
+var _ = func(t *testing.T, store faultlinetc.Store) {
+	t.Helper()
+	faultlinetc.Run(t, faultlinetc.Cache[*shop]{
+		Connect: connect,
+		Get:     func(context.Context, *shop, string) (string, error) { return "", nil },
+		Set:     func(context.Context, *shop, string, string, time.Duration) error { return nil },
+		Delete:  func(context.Context, *shop, string) error { return nil },
+	}, faultline.Test{Nemesis: "pause:clients"}.WithSeed(0), store)
+	faultlinetc.Hunt(t, faultlinetc.Lock[*shop]{
+		Promise: "fenced-data", Token: func(*shop) int64 { return 0 }, Renews: true,
+		Options: map[string]string{"ttl": "10s"}, Limits: faultline.Hunting{Known: "known.yaml"},
+	}, store)
+}
+
 func (*shop) do(context.Context, string) (int, error) { return 0, nil }
