@@ -49,7 +49,7 @@ func (k *key) add(i int) { k.sources, k.ops = append(k.sources, i), append(k.ops
 
 // problem returns the search for the key. It calls `stepped` after each step.
 func (k *key) problem(w waiter, stepped func(steps int)) orders.Problem {
-	p := orders.Problem{Init: step(0), KeepsOrder: true, Spans: make([]orders.Span, len(k.sources))}
+	p := orders.Problem{Init: step(0), KeepsOrder: true, PrefersBatches: true, Spans: make([]orders.Span, len(k.sources))}
 	for call, i := range k.sources {
 		p.Spans[call] = orders.Span{From: k.o.h.Invoke(i), To: k.o.h.Return(i)}
 	}

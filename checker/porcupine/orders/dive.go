@@ -15,14 +15,14 @@ func horizonOf(calls int) int {
 // dive looks for an order that begins with one of some visits, depth first. It reports whether it has tried them all.
 func (s *search[S]) dive(starts []start[S]) (isExhaustive bool) {
 	horizon := s.horizonWithin(horizonOf(len(s.certain)))
-	s.tasks = tasks{stack: s.tasks.stack[:0]}
+	s.tasks = tasks{stack: s.tasks.stack[:0], batch: s.tasks.batch[:0]}
 	s.isSweeping = false
 	s.begin(starts, horizon)
 	for s.goesOn() {
-		t, found := s.tasks.pop()
-		if !found {
+		if len(s.tasks.batch) == 0 && !s.tasks.takeBatch(s.PrefersBatches) {
 			return true
 		}
+		t := s.tasks.next()
 		if int(s.deepest-t.level) > horizon {
 			return false
 		}
@@ -112,6 +112,8 @@ type tasks struct {
 	// stack is sorted without effort, since a new task has at least the priority of the current one.
 	stack     []task
 	postponed postponed
+	// batch has the tasks that were taken from both, and that come next. The most promising one is the first.
+	batch []task
 	// debt is that of the current task, and passes on to the new ones.
 	debt int32
 	// stuck counts the tasks since the dive has last come further.
@@ -141,19 +143,36 @@ func (q *tasks) postpone(t task) {
 // advanced notes that the dive has come further than ever, which shows that its optional calls were of use.
 func (q *tasks) advanced() { q.debt, q.stuck = 0, 0 }
 
-func (q *tasks) pop() (t task, found bool) {
-	last := len(q.stack) - 1
-	switch {
-	case last >= 0 && (len(q.postponed) == 0 || q.stack[last].priority() >= q.postponed[0].priority()):
-		t, q.stack = q.stack[last], q.stack[:last]
-	case len(q.postponed) > 0:
-		t, _ = heap.Pop(&q.postponed).(task)
-	default:
-		return t, false
+// A dive that has been stuck for n tasks takes n/stuckPerTask more at once if its model prefers that, up to mostTasks.
+// Most of them are needed in a dead end, but few while it advances.
+const stuckPerTask, mostTasks = 4, 1024
+
+// takeBatch fills the empty batch, and reports whether there was any task.
+func (q *tasks) takeBatch(prefersMany bool) bool {
+	count := 1
+	if prefersMany {
+		count = min(1+q.stuck/stuckPerTask, mostTasks)
 	}
-	q.debt = t.debt
+	for range count {
+		last := len(q.stack) - 1
+		switch {
+		case last >= 0 && (len(q.postponed) == 0 || q.stack[last].priority() >= q.postponed[0].priority()):
+			q.batch, q.stack = append(q.batch, q.stack[last]), q.stack[:last]
+		case len(q.postponed) > 0:
+			t, _ := heap.Pop(&q.postponed).(task)
+			q.batch = append(q.batch, t)
+		}
+	}
+	return len(q.batch) > 0
+}
+
+// next removes the last task of the batch, so that the successors of the first one end up on top of the stack.
+func (q *tasks) next() task {
+	last := len(q.batch) - 1
+	t := q.batch[last]
+	q.batch, q.debt = q.batch[:last], t.debt
 	q.stuck++
-	return t, true
+	return t
 }
 
 // postponed implements heap.Interface.
@@ -174,27 +193,13 @@ func (p *postponed) Pop() any {
 	return last
 }
 
-// upcomingSteps is the search's Upcoming. While a dive advances, it needs little beyond the current visit. The longer it
-// is stuck, the more of its tasks it will have to perform.
+// upcomingSteps is the search's Upcoming: the steps of the current visit, and of the other ones in a dive's batch.
 func (s *search[S]) upcomingSteps(yield func(state any, call int) bool) {
-	const tasksPerVisit = 4
-	if s.isSweeping {
-		for at := s.current; int(at.index) < len(s.levelAt(at.level).visits) && s.yieldSteps(at, yield); {
-			at.index++
-		}
-		return
-	}
 	if !s.yieldSteps(s.current, yield) {
 		return
 	}
-	count := s.tasks.stuck / tasksPerVisit
-	for _, t := range slices.Backward(s.tasks.stack[max(0, len(s.tasks.stack)-count):]) {
-		if s.remembers(t.place) && !s.yieldSteps(t.place, yield) {
-			return
-		}
-	}
-	for _, t := range s.tasks.postponed[:min(count, len(s.tasks.postponed))] { // the top of a heap comes about first
-		if s.remembers(t.place) && !s.yieldSteps(t.place, yield) {
+	for _, t := range slices.Backward(s.tasks.batch) {
+		if s.remembers(t.place) && !s.at(t.place).isObsolete && !s.yieldSteps(t.place, yield) {
 			return
 		}
 	}

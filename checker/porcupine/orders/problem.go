@@ -21,6 +21,8 @@ type Problem struct {
 	// Step returns the state after a call, and whether the call can have its result in the given state. It must not
 	// change that state. A model that prefers many steps at once finds further ones in `upcoming`, which may be nil.
 	Step func(state any, call int, upcoming Upcoming) (next any, legal bool)
+	// PrefersBatches makes `upcoming` long while the search is stuck, at the price of some needless steps.
+	PrefersBatches bool
 	// Equal and Hash are optional, and mean the same as in a porcupine.Model.
 	Equal func(a, b any) bool
 	Hash  func(state any) uint64

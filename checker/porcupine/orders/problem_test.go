@@ -161,7 +161,7 @@ func agreeWithPorcupine(t *testing.T, histories uint64) {
 		m := randomMachine(rng)
 		f := forms[rng.IntN(len(forms))]
 		p := m.problem(f).WithHorizon(rng.IntN(6))
-		p.KeepsOrder = rng.IntN(4) == 0
+		p.KeepsOrder, p.PrefersBatches = rng.IntN(4) == 0, rng.IntN(4) == 0
 		r := p.Find(t.Context(), 0)
 		counts[r.Verdict]++
 		isLegal := m.byPorcupine(0, m.until(history.Forever))

@@ -88,7 +88,7 @@ func (s *search[S]) release() {
 	clear(s.changes[:cap(s.changes)])
 	*s = search[S]{
 		visited: visited[S]{stepper: stepper{recent: s.recent, upcoming: s.upcoming}, ring: s.ring},
-		tasks:   tasks{stack: s.tasks.stack}, changes: s.changes,
+		tasks:   tasks{stack: s.tasks.stack, batch: s.tasks.batch}, changes: s.changes,
 	}
 	spareSearches.Put(s)
 }

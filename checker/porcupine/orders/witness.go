@@ -95,12 +95,24 @@ func (p Problem) refute(ctx context.Context, w *Witness, calls []Call, mostSteps
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	part := Problem{Init: w.Init, Equal: p.Equal, Hash: p.Hash, Spans: spansOf(calls)}
-	part.Step = func(state any, i int, _ Upcoming) (any, bool) {
+	part.PrefersBatches = p.PrefersBatches
+	var latest Upcoming
+	renumbered := func(yield func(any, int) bool) {
+		for state, i := range latest {
+			if !yield(state, calls[i].Call) {
+				return
+			}
+		}
+	}
+	part.Step = func(state any, i int, upcoming Upcoming) (any, bool) {
 		if steps++; steps == mostSteps {
 			cancel()
 		}
 		call := calls[i].Call
-		next, legal := p.Step(state, call, nil)
+		if latest = upcoming; upcoming != nil {
+			upcoming = renumbered
+		}
+		next, legal := p.Step(state, call, upcoming)
 		if legal && changes != nil && !changes[call] {
 			changes[call] = !p.Equality()(state, next)
 		}

@@ -155,12 +155,17 @@ func shapesOf(s usermodels.Subject) (shapes []usermodels.Shape) {
 
 func againstPorcupine(b *testing.B, s usermodels.Subject, shape usermodels.Shape, prepare route) (ratio float64) {
 	b.Helper()
+	const patience = 5 * time.Second
 	ops := s.History(shape)
 	check := prepare(b, s.Model, ops)
-	var ours, theirs bool
-	took, ratio := compare(b, func() { ours = check() }, func() { theirs = library.CheckOperations(s.Model, ops) })
-	if ours == shape.Wrong || theirs == shape.Wrong {
+	var ours bool
+	var theirs library.CheckResult
+	took, ratio := compare(b, func() { ours = check() }, func() { theirs = library.CheckOperationsTimeout(s.Model, ops, patience) })
+	if ours == shape.Wrong || theirs != library.Unknown && ours != (theirs == library.Ok) {
 		b.Fatalf("we say %v, Porcupine says %v", ours, theirs)
+	}
+	if theirs == library.Unknown {
+		b.Skipf("we need %v, and Porcupine more than %v; the mean lacks this history", took, patience)
 	}
 	b.ReportMetric(took.Seconds()*1000, "ms")
 	return ratio
