@@ -15,9 +15,9 @@ func (c *Cluster) Test[C, I, O any](tb testing.TB, o faultlinetest.Object[C, I, 
 	if o.Port == 0 {
 		o.Port = c.onlyPort(tb)
 	}
-	system, workload, err := o.Parts()
+	system, workload, test, err := o.Parts()
 	must(tb, err)
-	return c.Check(tb, system, workload, o.Test)
+	return c.Check(tb, system, workload, test)
 }
 
 // onlyPort returns the TCP port that the containers expose.

@@ -1,10 +1,12 @@
 package faultlinetest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/anishathalye/porcupine"
 
@@ -61,10 +63,11 @@ func (d Draw) Key() string { return d.own.Key() }
 // cannot look like a right one.
 func (d Draw) Unique() int { return d.own.Unique() }
 
-// Parts returns the object as a system and a workload, for a [faultline.Lab] of your own. They serve one run.
-func (o Object[C, I, O]) Parts() (clients.System, workloads.Workload, error) {
+// Parts returns the object as a system, a workload and the settings of a test, for a [faultline.Lab] of your own. They
+// serve one run.
+func (o Object[C, I, O]) Parts() (clients.System, workloads.Workload, faultline.Test, error) {
 	if o.Connect == nil || o.Next == nil || o.Do == nil {
-		return clients.System{}, workloads.Workload{}, errors.New("an Object needs Connect, Next, Do and Model")
+		return clients.System{}, workloads.Workload{}, o.Test, errors.New("an Object needs Connect, Next, Do and Model")
 	}
 	plain := &objects.Object{
 		Name: objects.NameOf[C](), Model: o.Model, NoEffect: o.NoEffect, Port: o.Port,
@@ -80,7 +83,23 @@ func (o Object[C, I, O]) Parts() (clients.System, workloads.Workload, error) {
 	if o.Returns != nil {
 		plain.Returns = func(state, input any) any { return o.Returns(state, as[I](input)) }
 	}
-	return plain.Parts()
+	system, workload, err := plain.Parts()
+	return system, workload, withDefaults(o.Test, plain.IsPartitioned()), err
+}
+
+// Faultline cannot tell which of an object's operations could show a bug, and a client at a node that is cut off mostly
+// waits for one that cannot. So an object gets more time and more clients than a built-in workload. Without keys, so many
+// clients would make the search too long.
+const objectTime, partitionedClients = 20 * time.Second, "30"
+
+func withDefaults(test faultline.Test, isPartitioned bool) faultline.Test {
+	if test.Plan == "" {
+		test.Time = cmp.Or(test.Time, objectTime)
+	}
+	if isPartitioned {
+		test.Concurrency = cmp.Or(test.Concurrency, partitionedClients)
+	}
+	return test
 }
 
 // as gives a value its type back. If that is an interface, the value may be nil.
@@ -93,9 +112,9 @@ func as[T any](value any) T {
 // function [Check]. Connect gets the elements of c.Addrs.
 func (c Cluster) Test[C, I, O any](tb testing.TB, o Object[C, I, O]) faultline.Run {
 	tb.Helper()
-	system, workload, err := o.Parts()
+	system, workload, test, err := o.Parts()
 	if err != nil {
 		tb.Fatalf("faultlinetest: %v", err)
 	}
-	return c.Check(tb, system, workload, o.Test)
+	return c.Check(tb, system, workload, test)
 }

@@ -158,6 +158,9 @@ func TestTheReportOfAnObjectHasPorcupinesDrawingInTheModelsWords(t *testing.T) {
 		s.stale = true
 		o.Model.DescribeOperation = func(in, _ any) string { return "my " + in.(input).f }
 		run := c.Test(&recorder{TB: t}, o)
+		if run.Concurrency != 30 || run.Test.Time != 20*time.Second {
+			t.Errorf("the run has %d clients for %v", run.Concurrency, run.Test.Time)
+		}
 		page, err := os.ReadFile(filepath.Join(run.Folder, "index.html"))
 		if err != nil || !strings.Contains(string(page), `id="porcupine-1"`) {
 			t.Errorf("the page has no drawing: %v", err)
@@ -174,8 +177,8 @@ func TestAnObjectWithoutKeys(t *testing.T) {
 		_, c, o := newTally()
 		o.Next = func(d faultlinetest.Draw) input { return []input{{"get", "x", 0}, {"add", "x", 1}}[d.IntN(2)] }
 		o.Model = porcupine.Model{Init: counters.Init, Step: counters.Step}
-		if run := c.Test(t, o); run.Porcupine.Legal != 1 {
-			t.Errorf("got %+v; want one legal key", run.Porcupine)
+		if run := c.Test(t, o); run.Porcupine.Legal != 1 || run.Concurrency != 10 {
+			t.Errorf("got %+v with %d clients; want one legal key and the usual clients", run.Porcupine, run.Concurrency)
 		}
 	})
 }

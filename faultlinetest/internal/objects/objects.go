@@ -66,6 +66,11 @@ func (o *Object) Parts() (clients.System, workloads.Workload, error) {
 	return system, workload, nil
 }
 
+// IsPartitioned reports whether the operations are spread over keys that the model checks apart. Call Parts first.
+func (o *Object) IsPartitioned() bool {
+	return o.inputs.haveKeys && (o.Model.Partition != nil || o.Model.PartitionEvent != nil)
+}
+
 // A session is a client of the user.
 type session struct{ client any }
 
