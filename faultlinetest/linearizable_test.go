@@ -2,7 +2,9 @@ package faultlinetest_test
 
 import (
 	"errors"
+	"fmt"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -254,6 +256,26 @@ func TestAModelNeedsOnlyTheStatesThatAnOrderCanReach(t *testing.T) {
 		got := failureOf(t, func(tb testing.TB) { tb.Helper(); faultlinetest.CheckOperations(tb, stack, ops) })
 		if verdict, _, _ := strings.Cut(got, ":"); verdict != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// Porcupine gives no meaning to the size of a time or of a client's number.
+func TestTimesAndClientsOfAnySizeGetAReport(t *testing.T) {
+	for _, test := range []struct {
+		client      int
+		start, late int64
+	}{
+		{0, 0, 1 << 62}, {1 << 40, 1_700_000_000_000_000_000, math.MaxInt64}, {-7, -1000, math.MaxInt64 - 1},
+	} {
+		ops := []porcupine.Operation{
+			{ClientId: test.client, Input: input{"put", "x", 1}, Output: output{}, Call: test.start, Return: test.late},
+			{ClientId: test.client, Input: input{"get", "x", 0}, Output: output{7}, Call: test.start, Return: test.start + 5},
+		}
+		got := failureOf(t, func(tb testing.TB) { tb.Helper(); faultlinetest.CheckOperations(tb, counters, ops) })
+		want := fmt.Sprintf(`(?s)^not linearizable: client %d got .*Report: \S+index.html$`, test.client)
+		if !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("%+v: got\n%s", test, got)
 		}
 	}
 }

@@ -51,23 +51,24 @@ func (r Recording) excerptOf(operations []*porcupine.Operation) (excerpt, error)
 	slices.SortStableFunc(operations, func(a, b *porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
 	x := excerpt{positions: map[*porcupine.Operation]int{}}
 	for _, op := range operations {
-		x.names.Clients = max(x.names.Clients, op.ClientId+1, 1)
+		x.names.Clients = max(x.names.Clients, rowOf(op)+1)
 	}
 	var events []history.Event
 	busyUntil := map[history.Process]int64{}
+	clients := map[history.Process]int{}
 	origin := r.origin()
 	for i, op := range operations {
-		process := history.Process(max(0, op.ClientId))
+		process := history.Process(rowOf(op))
 		for until, isUsed := busyUntil[process]; isUsed && until >= op.Call; until, isUsed = busyUntil[process] {
 			process += history.Process(x.names.Clients)
 		}
-		busyUntil[process], x.positions[op] = op.Return, i
+		busyUntil[process], clients[process], x.positions[op] = op.Return, op.ClientId, i
 		e := history.Event{Time: time.Duration(op.Call - origin), Process: process, F: "call", Value: valueOf(op.Input)}
 		if given, isRecorded := op.Metadata.(*history.Given); isRecorded {
 			e.F, e.Key = given.F, given.Key
 		}
 		events = append(events, e)
-		if op.Return != usermodel.Never {
+		if op.Return != usermodel.Never && op.Return-origin >= 0 { // a time that stands for never can overflow
 			e.Time, e.Type, e.Value = time.Duration(op.Return-origin), history.OK, valueOf(op.Output)
 			events = append(events, e)
 		}
@@ -79,9 +80,15 @@ func (r Recording) excerptOf(operations []*porcupine.Operation) (excerpt, error)
 	slices.SortStableFunc(events, func(a, b history.Event) int { return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Type, b.Type)) })
 	h, err := history.Of(events...)
 	if err == nil {
-		x.History = h.WithNames(x.names.Name)
+		x.History = h.WithNames(func(p history.Process) string { return x.names.Numbered(clients[p]) })
 	}
 	return x, err
+}
+
+// rowOf returns the number of an operation's client in the page's pictures, which need a small one.
+func rowOf(op *porcupine.Operation) int {
+	const rows = 10_000
+	return max(0, op.ClientId) % rows
 }
 
 // origin returns the time of the operations that a report calls 0.
