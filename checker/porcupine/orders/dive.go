@@ -57,7 +57,7 @@ func (s *search[S]) perform(t task) {
 	s.current, s.isGuessing = t.place, t.stage == guessing
 	switch t.stage {
 	case guessing:
-		s.tasks.pushWidening(t.place)
+		s.pushWidening(t.place)
 		s.guess(t.place)
 		return
 	case widening:
@@ -127,8 +127,9 @@ func (q *tasks) push(at place, stage int32) { q.stack = append(q.stack, task{at,
 // come first, even if they branch off earlier (Harvey & Ginsberg 1995).
 const patientTasks, wideningDebt = 512, 16
 
-func (q *tasks) pushWidening(at place) {
-	if q.stuck < patientTasks {
+func (s *search[S]) pushWidening(at place) {
+	q := &s.tasks
+	if q.stuck < patientTasks || s.isProbablyIllegal {
 		q.push(at, widening)
 	} else {
 		heap.Push(&q.postponed, task{at, widening, q.debt + wideningDebt})

@@ -31,6 +31,8 @@ type Problem struct {
 	// KeepsOrder asks for Result.Order. The search then keeps all its states in memory.
 	KeepsOrder bool
 
+	// isProbablyIllegal is set if all orders must be tried anyway. Trying them depth first repeats the fewest steps.
+	isProbablyIllegal bool
 	// horizon replaces the result of horizonOf, so that tests reach all parts of the search with a few calls.
 	horizon int
 }

@@ -95,7 +95,7 @@ func (p Problem) refute(ctx context.Context, w *Witness, calls []Call, mostSteps
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	part := Problem{Init: w.Init, Equal: p.Equal, Hash: p.Hash, Spans: spansOf(calls)}
-	part.PrefersBatches = p.PrefersBatches
+	part.isProbablyIllegal = true
 	var latest Upcoming
 	renumbered := func(yield func(any, int) bool) {
 		for state, i := range latest {
