@@ -25,9 +25,9 @@ const (
 	// Once a key is illegal, the verdict is certain. Any other key may then take only patientSteps, and stepsPerCall
 	// for each of its calls. Both are far more than a key with a few clients needs.
 	patientSteps, stepsPerCall = 20_000, 20
-	// turnSteps is how many known steps a search takes before it lets the others go on, which is about a millisecond.
+	// turnSteps is how many known steps a search takes before it lets the others go on, which is at most a few milliseconds.
 	// Otherwise one hard key could use up the time in which another would have been found illegal.
-	turnSteps = 10_000
+	turnSteps = 1000
 )
 
 // A key has the calls on one key, and what the search has found there.
