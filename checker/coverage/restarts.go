@@ -58,7 +58,7 @@ func (m *measure) servesAgain(s faults.Span) time.Duration {
 	return again
 }
 
-// contestedAfter reports whether a client asked the restarted servers for a lock that another one had held since before.
+// contestedAfter reports whether a client tried, after the restart, to acquire a lock that another one had held since before it.
 func (m *measure) contestedAfter(s faults.Span) bool {
 	h, again := m.h, m.servesAgain(s)
 	holders := map[int]int{} // per lock: the acquire of its current holder

@@ -13,9 +13,9 @@ import (
 
 // A restarted is a run in which A gets the lock x at 1 s. The servers are down from 2 s, and grant y again at 4 s.
 type restarted struct {
-	fault              string
-	targets            []any
-	lease, held, asked time.Duration // A releases at the time held, and B is refused at the time asked
+	fault                string
+	targets              []any
+	lease, held, refused time.Duration // held is when A releases, and refused when B tries to acquire
 }
 
 func (r restarted) history(t *testing.T) *history.History {
@@ -30,7 +30,7 @@ func (r restarted) history(t *testing.T) *history.History {
 	}
 	add(0, "acquire", "x", time.Second, history.OK, map[string]any{"lease_ns": int64(r.lease)})
 	add(0, "release", "x", r.held, history.OK, nil)
-	add(1, "acquire", "x", r.asked, history.Fail, nil)
+	add(1, "acquire", "x", r.refused, history.Fail, nil)
 	add(2, "acquire", "y", 4*time.Second, history.OK, nil)
 	slices.SortStableFunc(events, func(a, b history.Event) int { return cmp.Compare(a.Time, b.Time) })
 	h, err := history.Of(events...)

@@ -35,7 +35,7 @@ type stepper struct {
 	recent []step
 	shift  int
 	lastID uint64
-	// compared counts the steps in which Equal was asked whether the state is unchanged, and unchanged its answers "yes".
+	// compared counts the steps that called Equal on the old and the new state, and unchanged those in which it returned true.
 	compared, unchanged int
 }
 

@@ -19,7 +19,7 @@ import (
 	"github.com/faultline-dev/faultline/faultlinetc"
 )
 
-// A redlock is one client, with the lock that it has asked for last.
+// A redlock is one client, with the lock that it last tried to acquire.
 type redlock struct {
 	servers *redsync.Redsync
 	mutex   *redsync.Mutex
