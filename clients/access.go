@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -27,6 +28,8 @@ type Access struct {
 	// Space is the run's namespace: a prefix for every key, table or topic that the run creates. It
 	// consists of letters, digits and _.
 	Space string
+
+	bridge Bridged // nil for other clusters
 }
 
 // AccessTo returns how clients connect to c. If faultline has started c, the result has at most
@@ -35,10 +38,18 @@ func AccessTo(c cluster.Cluster) Access {
 	if e, ok := c.(Existing); ok {
 		return e.Access()
 	}
+	var a Access
 	if l, ok := c.(LoggedIn); ok {
-		return l.Login()
+		a = l.Login()
 	}
-	return Access{}
+	a.bridge, _ = c.(Bridged)
+	return a
+}
+
+// Bridged is implemented by clusters whose nodes have published ports, but can also be reached on their own network.
+type Bridged interface {
+	// DirectAddresses maps the address of each published port to the node's own address.
+	DirectAddresses() map[string]string
 }
 
 // Config returns the TLS configuration for the node at addr, or nil if the cluster does not use
@@ -57,8 +68,12 @@ func (a Access) Config(addr string, protocols ...string) *tls.Config {
 
 // Dial connects to addr, with TLS if the cluster requires it.
 func (a Access) Dial(ctx context.Context, addr string, protocols ...string) (net.Conn, error) {
+	to := addr
+	if a.bridge != nil { // Docker's proxy would take about a tenth of a run's processor time
+		to = cmp.Or(a.bridge.DirectAddresses()[addr], addr)
+	}
 	var d net.Dialer
-	raw, err := d.DialContext(ctx, "tcp", addr)
+	raw, err := d.DialContext(ctx, "tcp", to)
 	if err != nil || a.TLS == nil {
 		return raw, err
 	}

@@ -103,6 +103,8 @@ type Cluster struct {
 	line      atomic.Pointer[line] // connection to the engine, from Prepare until Down
 	// tunnel leads to the nodes from Up until Down; it is nil if their ports are published.
 	tunnel atomic.Pointer[tunnel.Tunnel]
+	// direct has the result of DirectAddresses. Clients cannot wait for mu, which a build of an image may hold.
+	direct atomic.Pointer[map[string]string]
 
 	mu      sync.Mutex     // guards the fields that Up and Down change
 	engine  *client.Client // same as line.engine
@@ -297,6 +299,7 @@ func (c *Cluster) make(ctx context.Context, started int) error {
 	if err != nil {
 		return err
 	}
+	c.noteDirectAddresses()
 	if err := c.Introduce(ctx, nodes); err != nil {
 		return err
 	}
@@ -412,6 +415,7 @@ func (c *Cluster) down(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), downTimeout)
 	defer cancel()
 	c.up = false
+	c.direct.Store(nil) // another cluster may get these addresses
 	if c.stopChecks != nil {
 		c.stopChecks()
 	}

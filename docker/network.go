@@ -145,12 +145,17 @@ func (c *Cluster) address(ctx context.Context, p *pod) error {
 	return err
 }
 
-// DirectAddresses maps the address of each published port to the same port on the cluster's bridge. That way
-// avoids Docker's proxy, but a connection then hangs if its container is gone. The map is empty if the bridge is
-// not on this machine.
+// DirectAddresses implements clients.Bridged. That way avoids Docker's proxy, but a connection then hangs if its
+// container is gone. The map is empty if the bridge is not on this machine. The caller must not change it.
 func (c *Cluster) DirectAddresses() map[string]string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	if direct := c.direct.Load(); direct != nil {
+		return *direct
+	}
+	return nil
+}
+
+// noteDirectAddresses finds the result of DirectAddresses. The agents keep their addresses until the cluster ends.
+func (c *Cluster) noteDirectAddresses() {
 	direct := map[string]string{}
 	for _, p := range c.pods {
 		for _, q := range c.cfg.Ports {
@@ -159,7 +164,7 @@ func (c *Cluster) DirectAddresses() map[string]string {
 			}
 		}
 	}
-	return direct
+	c.direct.Store(&direct)
 }
 
 // route is the way from this process to the ports of one node.

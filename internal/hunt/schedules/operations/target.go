@@ -78,7 +78,7 @@ func TargetOf(j job.Job, c cluster.Cluster) Target {
 	requests := gate.New(names)
 	p := &processes{Pool: j.Driver().NewPool(true), driver: j.Driver(), server: server}
 	var direct map[string]string
-	if bridged, ok := c.(interface{ DirectAddresses() map[string]string }); ok {
+	if bridged, ok := c.(clients.Bridged); ok {
 		direct = bridged.DirectAddresses()
 	}
 	server.Node.Ports = maps.Clone(server.Node.Ports)
