@@ -237,6 +237,9 @@ type Disk struct {
 	Delay time.Duration
 	// Sectors lets TornWrites end an append between any two sectors. ext4 and XFS end it only between pages.
 	Sectors bool
+	// Names lets LoseUnsynced undo each change of a folder until that folder is synced. On ext4 and XFS, the sync of a
+	// file often saves such a change too.
+	Names bool
 }
 
 // Damage counts the effects of faults on a node's disk since Up.

@@ -11,6 +11,8 @@ import (
 type Cut struct {
 	// Journal is the position before which the operations other than writes survive.
 	Journal int
+	// Dropped has the positions of earlier changes of folders that are lost too.
+	Dropped map[int]bool
 	// Files has the files that lose something.
 	Files []Loss
 	Stale map[ID][]Stale
@@ -22,6 +24,19 @@ type Cut struct {
 func (r *Recording) LoseUnsynced() Cut {
 	x := r.index()
 	return x.cut(x.allLost(len(r.Ops), XFS))
+}
+
+// LoseUnsyncedNames is like LoseUnsynced, but also loses each change of a folder that no sync of that folder has covered.
+func (r *Recording) LoseUnsyncedNames() Cut {
+	x, at := r.index(), len(r.Ops)
+	p := x.allLost(at, XFS)
+	p.drops = dropsAll
+	c := x.cut(p)
+	c.Dropped = x.dropped(at, p)
+	if len(c.Dropped) > 0 {
+		c.Need = POSIX
+	}
+	return c
 }
 
 // otherTears is the share of torn cuts that tear more than the last writes.

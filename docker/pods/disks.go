@@ -125,7 +125,7 @@ func (n *Node) powerRequest() disk.Request {
 	for _, d := range n.faults {
 		switch d.Fault {
 		case cluster.LoseUnsynced:
-			return disk.Request{Op: disk.OpPower}
+			return disk.Request{Op: disk.OpPower, Names: d.Names}
 		case cluster.TornWrites:
 			q = disk.Request{Op: disk.OpPower, Torn: true, Sectors: d.Sectors}
 		case cluster.FailIO, cluster.Full, cluster.FlipBits, cluster.SlowSync:

@@ -25,6 +25,9 @@ const (
 // tearSectors is the value of the option "tear" that sets cluster.Disk.Sectors.
 const tearSectors = "sectors"
 
+// namesPOSIX is the value of the option "names" that sets cluster.Disk.Names.
+const namesPOSIX = "posix"
+
 // Fault returns the fault "disk".
 func Fault() nemesis.Fault {
 	return nemesis.Fault{
@@ -55,6 +58,10 @@ func Fault() nemesis.Fault {
 				Name: "tear", Kind: options.String, Values: []string{"", tearSectors},
 				Doc: "torn: with tear=sectors, an append can end within a page, which neither ext4 nor XFS allows",
 			},
+			options.Option{
+				Name: "names", Kind: options.String, Values: []string{"", namesPOSIX},
+				Doc: "lose-unsynced, in containers: with names=posix, only the sync of its folder saves a new or renamed file; ext4 and XFS are milder",
+			},
 		),
 		Color: "#bab0ac", Disks: true,
 		Away:  cutsPower,
@@ -63,13 +70,16 @@ func Fault() nemesis.Fault {
 	}
 }
 
-func needs(c cluster.Cluster, arg string, _ options.Values) error {
+func needs(c cluster.Cluster, arg string, o options.Values) error {
 	d, ok := c.(cluster.Disks)
 	if !ok {
 		return cluster.Missing(c, "make disks fail")
 	}
 	if _, ok := c.(cluster.Killer); !ok {
 		return cluster.Missing(c, "kill nodes")
+	}
+	if _, hasFiles := c.(cluster.Traps); o["names"] != "" && !hasFiles {
+		return cluster.Missing(c, "undo changes of folders")
 	}
 	if arg == "" {
 		return nil
@@ -94,6 +104,7 @@ func start(ctx context.Context, env *nemesis.Env, step nemesis.Step) (nemesis.Ac
 	f := &diskFault{env: env, id: step.ID, exact: step.When != nil || o["once"] != ""}
 	f.disk = cluster.Disk{Fault: cluster.DiskFault(variant), P: o.Float("p"), Delay: o.Duration("by")}
 	f.disk.Sectors = o["tear"] == tearSectors
+	f.disk.Names = o["names"] == namesPOSIX
 	ask := step
 	if ask.Arg = o["on"]; ask.Arg == "" {
 		ask.Arg = "one"

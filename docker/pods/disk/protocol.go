@@ -90,9 +90,10 @@ type Outcome struct {
 type Request struct {
 	Op     string         `json:"op"`
 	Faults []cluster.Disk `json:"faults,omitempty"`
-	// Torn makes OpPower keep a part of the unsynced changes. Sectors is that of cluster.Disk.
+	// Torn makes OpPower keep a part of the unsynced changes. Sectors and Names are those of cluster.Disk.
 	Torn    bool                    `json:"torn,omitempty"`
 	Sectors bool                    `json:"sectors,omitempty"`
+	Names   bool                    `json:"names,omitempty"`
 	Traps   map[string]cluster.Trap `json:"traps,omitempty"`
 	ID      string                  `json:"id,omitempty"`
 	Data    []byte                  `json:"data,omitempty"`

@@ -47,6 +47,8 @@ func (j *journal) chooseCut(recent *crashfs.Recording, q disk.Request) crashfs.C
 		worst = crashfs.POSIX
 	}
 	switch {
+	case q.Names:
+		return recent.LoseUnsyncedNames()
 	case !q.Torn:
 		return recent.LoseUnsynced()
 	case j.traps.holdsWrite(): // the schedule aims at this write
@@ -76,8 +78,8 @@ func (j *journal) undo(cut crashfs.Cut) {
 		}
 		in.pending = nil
 	}
-	for _, c := range slices.Backward(j.recent[cut.Journal:]) {
-		if c.back != nil {
+	for i, c := range slices.Backward(j.recent) {
+		if isLost := i >= cut.Journal || cut.Dropped[i]; isLost && c.back != nil {
 			c.back()
 			j.damage.Lost++
 		}

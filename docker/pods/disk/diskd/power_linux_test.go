@@ -149,6 +149,27 @@ func TestTheFolderIsWhatTheModelBuilds(t *testing.T) {
 	}
 }
 
+func TestALossOfNamesIsWhatTheModelBuilds(t *testing.T) {
+	harsher := 0
+	for seed := range uint64(30) {
+		l := recordingLab(t)
+		l.scribble(rand.New(rand.NewPCG(seed, 0)))
+		r := l.j.endRecording()
+		l.j.freeze()
+		l.j.lose(disk.Request{Names: true}, false)
+		need, ok := lastStates(r)[l.stored().Hash()]
+		if !ok || need == crashfs.POSIX && l.damage().NeedPOSIX != 1 {
+			t.Errorf("seed %d: is a state of the model: %v, needs %v, damage %+v:\n%v", seed, ok, need, l.damage(), r.Ops)
+		}
+		if need == crashfs.POSIX {
+			harsher++
+		}
+	}
+	if harsher == 0 {
+		t.Error("no power cut has lost more than XFS can")
+	}
+}
+
 func TestAnOverwriteTearsBetweenSectors(t *testing.T) {
 	l := newLab(t)
 	l.put("f", strings.Repeat("a", 4000), true)

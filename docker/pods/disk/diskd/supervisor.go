@@ -334,6 +334,8 @@ func (s *supervisor) serve() error {
 		MountOptions: fuse.MountOptions{
 			Name: "faultline", DisableSplice: true, MaxWrite: transferMost, Debug: s.log != nil, Logger: s.log,
 			ExplicitDataCacheControl: true, // see node.caching
+			// Otherwise the kernel asks for a file's capabilities before each write. The mount ignores them.
+			ExtraCapabilities: fuse.CAP_HANDLE_KILLPRIV_V2,
 		},
 	}
 	files := fs.NewNodeFS(tree(filepath.Join(s.Folder, disk.FilesDir), s.j), options)
