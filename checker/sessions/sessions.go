@@ -24,7 +24,7 @@ import (
 const (
 	Open   = "open-session"  // session, ttl_ns → id, lease_ns
 	Renew  = "renew-session" // session → lease_ns
-	Close  = "close-session" // session
+	Close  = "close-session" // session, racing
 	Create = "create-entry"  // session, entry → version
 	List   = "list-entries"  // session or current or neither → version, entries (name → id of the owner)
 	// Use sends a request that needs the session, mostly after its end. A refusal is a result, and no failure.
@@ -32,6 +32,17 @@ const (
 	// Move continues a session at another node, and then writes over its former connection.
 	Move = "move-session" // session → from (the former node, if it has reacted), accepted
 )
+
+// Racing is the field of a Close that lists the entries which the session has tried to create meanwhile.
+const Racing = "racing"
+
+// RacingEntries returns the field Racing of an operation's value, or nil.
+func RacingEntries(value map[string]any) (names []string) {
+	for _, name := range field[[]any](value, Racing) {
+		names = append(names, fmt.Sprint(name))
+	}
+	return names
+}
 
 // Names of anomalies.
 const (
@@ -77,6 +88,7 @@ type op struct {
 	invoke, done time.Duration
 	session      *session // nil for a list outside a session
 	entry        string
+	racing       []string // of a Close
 	id           string
 	lasts        time.Duration
 	version      int64
@@ -137,6 +149,7 @@ func parse(h *history.History, i int) (*op, string) {
 		i: i, f: x.F, key: x.Key, node: x.Node, outcome: x.Type, invoke: x.Invoke, done: x.Done,
 		entry: field[string](in, "entry"), current: field[bool](in, "current"), ended: x.Type == history.Fail && x.Observed != nil,
 	}
+	o.racing = RacingEntries(in)
 	if x.Type == history.OK {
 		o.id, o.lasts, o.version = field[string](out, "id"), time.Duration(field[int64](out, "lease_ns")), field[int64](out, "version")
 		o.owners = field[map[string]any](out, "entries")
@@ -169,13 +182,14 @@ func (c *check) read() {
 		if o.session = s; o.f != Use {
 			s.ops = append(s.ops, o)
 		}
+		for _, name := range o.racing { // the outcome of the close says nothing about these entries
+			create := &op{i: i, f: Create, key: o.key, node: o.node, outcome: history.Info, invoke: o.invoke, session: s, entry: name}
+			c.ops = append(c.ops, create)
+			c.addEntry(create)
+		}
 		switch {
 		case o.f == Create:
-			e := &entry{create: o}
-			if o.version > 0 {
-				e.born = o
-			}
-			c.entries[o.entry], s.entries = e, append(s.entries, e)
+			c.addEntry(o)
 		case o.f == Close && ok:
 			s.closed = o
 		case o.f == Open && ok:
@@ -185,6 +199,15 @@ func (c *check) read() {
 			s.open, ids[o.id] = o, o
 		}
 	}
+}
+
+func (c *check) addEntry(create *op) {
+	e := &entry{create: create}
+	if create.version > 0 {
+		e.born = create
+	}
+	c.entries[create.entry] = e
+	create.session.entries = append(create.session.entries, e)
 }
 
 // report adds an anomaly, unless it was already reported for the subject. The culprit is the

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -12,12 +13,16 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/internal/forms"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/workloads/session/sessionuse"
 )
 
-var _ sessionuse.User = (*Client)(nil)
+var (
+	_ sessionuse.User  = (*Client)(nil)
+	_ sessionuse.Racer = (*Client)(nil)
+)
 
 // The requests that need a lease, or one of its keys.
 const (
@@ -72,6 +77,30 @@ func (c *Client) UseSession(ctx context.Context, session any, u sessionuse.Use) 
 		}
 	}
 	return a, err
+}
+
+// CloseAmid implements sessionuse.Racer. It also renews the lease meanwhile, which must not bring it back.
+func (c *Client) CloseAmid(ctx context.Context, session any, key string, names []string) (alive bool, err error) {
+	id, ok := session.(clientv3.LeaseID)
+	if !ok {
+		return false, history.Definite(fmt.Errorf("etcd: %T is not a lease", session))
+	}
+	racing := []<-chan error{clients.Go(func() error {
+		_, _, err := c.RenewSession(ctx, id)
+		return err
+	})}
+	for _, name := range names {
+		racing = append(racing, clients.Go(func() error {
+			_, err := c.putWithLease(ctx, c.style.Next(), entriesPrefix(key)+name, id)
+			return err
+		}))
+	}
+	runtime.Gosched() // otherwise the revoke would almost always be sent first
+	alive, err = c.CloseSession(ctx, id)
+	for _, ended := range racing {
+		_ = <-ended // any result is allowed, and later lists show what has remained
+	}
+	return alive, err
 }
 
 func (c *Client) putWithLease(ctx context.Context, form, key string, id clientv3.LeaseID) (accepted bool, err error) {

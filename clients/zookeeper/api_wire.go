@@ -149,6 +149,11 @@ func openPipeline(ctx context.Context, t clients.Target, session *ticket, logins
 // call may be one. exchange also returns the number of replies that no call was waiting for. After
 // an error, the session is closed.
 func (p *pipeline) exchange(ctx context.Context, root string, calls []call) (_ []result, surplus int, err error) {
+	return p.exchangeUntil(ctx, root, calls, len(calls)-1)
+}
+
+// exchangeUntil is like exchange, but reads only until the call with the index `last` has its reply.
+func (p *pipeline) exchangeUntil(ctx context.Context, root string, calls []call, last int) (_ []result, surplus int, err error) {
 	defer func() {
 		if p.used = time.Now(); err != nil {
 			p.failed = true
@@ -170,7 +175,7 @@ func (p *pipeline) exchange(ctx context.Context, root string, calls []call) (_ [
 		return err
 	})
 	results := make([]result, len(calls))
-	for unasked := 0; results[len(calls)-1].fields == nil; {
+	for unasked := 0; results[last].fields == nil; {
 		xid, r, err := p.next()
 		if err != nil {
 			return nil, surplus, err

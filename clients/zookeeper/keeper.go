@@ -113,6 +113,13 @@ func (c *Client) disconnectAll() {
 // within calls f in a session, which it first moves to the client's server. An error of that
 // session says nothing about the client's own, so it is not marked with history.SessionLost.
 func (c *Client) within(ctx context.Context, session any, f func(asker) error) (alive bool, err error) {
+	return c.overConnection(ctx, session, func(ctx context.Context, p *pipeline) error {
+		return f(func(calls ...call) ([]result, error) { return p.ask(ctx, calls) })
+	})
+}
+
+// overConnection is like within, but gives f the session's connection.
+func (c *Client) overConnection(ctx context.Context, session any, f func(context.Context, *pipeline) error) (alive bool, err error) {
 	s, ok := session.(*keptSession)
 	if !ok {
 		return false, history.Definite(fmt.Errorf("zookeeper: %T is not a session", session))
@@ -122,7 +129,7 @@ func (c *Client) within(ctx context.Context, session any, f func(asker) error) (
 	sent := time.Now()
 	p, err := c.resume(ctx, s)
 	if err == nil {
-		err = f(func(calls ...call) ([]result, error) { return p.ask(ctx, calls) })
+		err = f(ctx, p)
 	}
 	if err == nil {
 		s.sent = append(s.sent, sent)
@@ -220,9 +227,25 @@ func (c *Client) RenewSession(ctx context.Context, session any) (lasts time.Dura
 
 // CloseSession implements session.Keeper.
 func (c *Client) CloseSession(ctx context.Context, session any) (alive bool, err error) {
-	alive, err = c.within(ctx, session, func(ask asker) error {
-		replies, err := ask(call{op: opCloseSession})
-		if err != nil || replies[0].code != 0 { // even "expired" may be the effect of this request
+	return c.CloseAmid(ctx, session, "", nil)
+}
+
+// CloseAmid implements sessionuse.Racer. It sends the close after the first entry, and before the others, all in one
+// packet. The leader checks the session separately for each kind of write, so the entries use several kinds.
+func (c *Client) CloseAmid(ctx context.Context, session any, key string, names []string) (alive bool, err error) {
+	var calls []call
+	for i, name := range names {
+		create := call{op: opCreate, path: entriesPath(key) + "/" + name, acl: openACL(), mode: zk.FlagEphemeral}
+		if i%2 == 0 {
+			create = call{op: opMulti, parts: []call{create}}
+		}
+		calls = append(calls, create)
+	}
+	closing := min(1, len(calls))
+	calls = slices.Insert(calls, closing, call{op: opCloseSession})
+	alive, err = c.overConnection(ctx, session, func(ctx context.Context, p *pipeline) error {
+		replies, _, err := p.exchangeUntil(ctx, "", calls, closing)
+		if err != nil || replies[closing].code != 0 { // even "expired" may be the effect of this request
 			return errors.New("the server did not confirm that the session is closed")
 		}
 		return nil

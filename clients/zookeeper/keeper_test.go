@@ -30,6 +30,7 @@ type sessionServer struct {
 	expired bool
 	code    int32 // in the header
 	inMulti int32
+	opcodes []int32 // of all requests
 }
 
 const (
@@ -68,6 +69,7 @@ func (s *sessionServer) answer(conn net.Conn, request []byte, first bool) []byte
 		}
 		return message(int32(0), int32(3000), int64(sessionID), int32(len(sessionPassword)), []byte(sessionPassword))
 	}
+	s.opcodes = append(s.opcodes, int32(binary.BigEndian.Uint32(request[4:])))
 	part := message(opCheck, false, int32(0))
 	if s.inMulti != 0 {
 		part = message(opError, false, s.inMulti, s.inMulti)

@@ -16,6 +16,7 @@ import (
 var (
 	_ sessionuse.User  = (*Client)(nil)
 	_ sessionuse.Mover = (*Client)(nil)
+	_ sessionuse.Racer = (*Client)(nil)
 )
 
 // The requests that need a session, or one of its znodes.

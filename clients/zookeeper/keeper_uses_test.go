@@ -1,7 +1,9 @@
 package zookeeper_test
 
 import (
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/workloads/session/sessionuse"
@@ -39,5 +41,23 @@ func TestASessionThatStaysAtItsServerHasNoFormerConnection(t *testing.T) {
 	_, second, session := keeperAt(t, &s)
 	if m, alive, err := second.MoveSession(t.Context(), session, "k"); m != (sessionuse.Move{}) || !alive || err != nil {
 		t.Errorf("got %+v, %v, %v", m, alive, err)
+	}
+}
+
+func TestWritesFollowTheCloseOfTheirSession(t *testing.T) {
+	const create, multi, closeSession = 1, 14, -11
+	var s sessionServer
+	first, _, session := keeperAt(t, &s)
+	s.change(func() { s.opcodes = nil })
+	if alive, err := first.CloseAmid(t.Context(), session, "k", []string{"a", "b", "c"}); !alive || err != nil {
+		t.Fatalf("got %v, %v", alive, err)
+	}
+	want := []int32{multi, closeSession, create, multi}
+	var got []int32
+	for began := time.Now(); !slices.Equal(got, want); time.Sleep(time.Millisecond) {
+		if time.Since(began) > time.Minute {
+			t.Fatalf("the server has got the requests %v, want %v", got, want)
+		}
+		s.change(func() { got = slices.Clone(s.opcodes) })
 	}
 }

@@ -20,6 +20,7 @@ type operations struct {
 	plans    []plan
 	moves    bool // some sessions also write over the connection that they have left
 	empties  bool // some sessions are closed without ever having an entry
+	races    bool // most sessions race with their own close
 }
 
 // plan is the state of a session that workers still use.
@@ -34,6 +35,7 @@ type plan struct {
 	invoked   time.Duration // when its last operation was invoked
 	end       time.Duration
 	closes    bool // at the end it is closed; otherwise it is left to expire
+	races     bool // it makes no pauses, and creates further entries while it is being closed
 	entries   int  // number of entries that it has tried to create
 	wants     int  // number of entries that it will try to create
 }
@@ -133,6 +135,9 @@ func (o operations) open(c generator.Context) (generator.Step, generator.Generat
 	if o.empties && c.Rand.IntN(emptyOneIn) == 0 {
 		p.wants, p.end, p.closes, p.listed = 0, c.Now, true, true
 	}
+	if o.races && c.Rand.IntN(calmOneIn) > 0 {
+		p.wants, p.end, p.closes, p.races = 1, c.Now, true, true
+	}
 	o.plans = append(slices.Clip(o.plans), p)
 	return do(c, sessions.Open, p.key, map[string]any{"session": p.name, "ttl_ns": int64(o.ttl)}), o
 }
@@ -147,6 +152,9 @@ func (o operations) act(c generator.Context, i int, f string) (generator.Step, g
 	if f == sessions.Create {
 		p.entries++
 		value["entry"] = fmt.Sprint(p.name, ".", p.entries)
+	}
+	if f == sessions.Close && p.races {
+		value[sessions.Racing] = p.racingNames()
 	}
 	return do(c, f, p.key, value), o
 }
@@ -167,6 +175,9 @@ func (o operations) Update(c generator.Context, e history.Event) generator.Gener
 		p.renewed = p.invoked
 	}
 	p.busy, p.due = false, min(c.Now+part(c, o.ttl/actEvery), max(c.Now, p.renewed+o.ttl/renewEvery))
+	if p.races {
+		p.due = c.Now
+	}
 	// Right after a write, other nodes are most likely to lag behind.
 	if !ok || c.Rand.IntN(8) == 0 || e.F == sessions.Create && c.Rand.IntN(2) == 0 {
 		p.worker, p.moved, p.due = c.Rand.IntN(c.Workers), true, c.Now

@@ -29,6 +29,10 @@ func Workload() workloads.Workload {
 				Name: "refusals", Kind: options.Bool, Default: "false", Fixed: "only the clients of etcd and ZooKeeper support it",
 				Doc: "etcd and ZooKeeper: clients go on using sessions that have ended, and connections that a session has left; each node must refuse them",
 			},
+			{
+				Name: "races", Kind: options.Bool, Default: "false", Fixed: "only the clients of etcd and ZooKeeper support it",
+				Doc: "etcd and ZooKeeper: most sessions are closed at once, while they create further entries; none of these may remain",
+			},
 		},
 		New:            build,
 		Check:          func(checker.Promise, checker.Budget) []checker.Checker { return []checker.Checker{sessions.New()} },
@@ -51,6 +55,10 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	}
 	t, patience := &table{workers: max(1, p.Concurrency), open: map[string]any{}}, 4*ttl+10*time.Second
 	main := operations{keys: max(1, min(p.Keys, p.Concurrency/workersPerKey)), ttl: ttl}
+	main.races = p.Options.Bool("races")
+	if _, canRace := p.Opened.(sessionuse.Racer); main.races && !canRace {
+		return nil, errors.New("--opt races=true works only with the clients of etcd and ZooKeeper; omit it")
+	}
 	var r *register // nil without the option refusals
 	i := &workloads.Instance{
 		Main:      main,
@@ -61,6 +69,9 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 		Model:     "session",
 		Lease:     ttl,
 		Sometimes: []string{sessions.Open, sessions.Renew, sessions.Create, sessions.List},
+	}
+	if main.races { // most sessions end before their first renewal
+		i.Sometimes = []string{sessions.Open, sessions.Create, sessions.Close, sessions.List}
 	}
 	if !p.Options.Bool("refusals") {
 		return i, nil
@@ -152,7 +163,7 @@ func (t *table) call(ctx context.Context, k Keeper, op history.Event, s any, v m
 		}
 		return alive, err
 	case sessions.Close:
-		return k.CloseSession(ctx, s)
+		return closeSession(ctx, k, op.Key, s, v)
 	case sessions.Create:
 		entry, _ := v["entry"].(string)
 		v["version"], alive, err = k.CreateEntry(ctx, s, op.Key, entry)

@@ -8,11 +8,12 @@ import (
 	"time"
 )
 
-// Client has the methods of session.Keeper, election.Elector and lock.Freezer.
+// Client has the methods of session.Keeper, sessionuse.Racer, election.Elector and lock.Freezer.
 type Client interface {
 	OpenSession(ctx context.Context, ttl time.Duration) (session any, id string, lasts time.Duration, err error)
 	RenewSession(ctx context.Context, session any) (lasts time.Duration, alive bool, err error)
 	CloseSession(ctx context.Context, session any) (alive bool, err error)
+	CloseAmid(ctx context.Context, session any, key string, names []string) (alive bool, err error)
 	CreateEntry(ctx context.Context, session any, key, name string) (version int64, alive bool, err error)
 	ListEntries(ctx context.Context, session any, key string, current bool) (owners map[string]string, version int64, err error)
 
@@ -69,6 +70,13 @@ func Sessions(t *testing.T, a, b Client, ttl time.Duration) {
 	}
 	if owners, version, err := b.ListEntries(ctx, nil, "k", true); err != nil || len(owners) > 0 || version <= created {
 		t.Errorf("after the close: %v at version %d: %v", owners, version, err)
+	}
+	raced, _, _ := open(b, "raced")
+	if alive, err := b.CloseAmid(ctx, raced, "k", []string{"x", "y", "z"}); err != nil || !alive {
+		t.Errorf("closed amid writes: alive %v: %v", alive, err)
+	}
+	if owners, _, err := b.ListEntries(ctx, nil, "k", true); err != nil || len(owners) > 0 {
+		t.Errorf("after the close amid writes: %v: %v", owners, err)
 	}
 	left, _, _ := open(b, "left")
 	eventually(t, "the session expires", func() bool {

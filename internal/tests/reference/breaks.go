@@ -109,7 +109,7 @@ func violate(workload, promise string, bugs ...Break) []Break {
 func Breaks() []Break {
 	return slices.Concat(
 		registerBreaks(), lockBreaks(), cacheBreaks(), setBreaks(), counterBreaks(), batchBreaks(), queueBreaks(), logBreaks(), transactionBreaks(),
-		sessionBreaks(), refusalBreaks(), electionBreaks(),
+		sessionBreaks(), refusalBreaks(), raceBreaks(), electionBreaks(),
 		znodeBreaks(), trackingBreaks(),
 		idBreaks(), customBreaks(),
 		versionBreaks("register", ""), versionBreaks("cache", exact), versionBreaks("counter", ""),

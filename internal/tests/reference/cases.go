@@ -125,6 +125,7 @@ func Cases() []Case {
 		sessionCase(leased),
 		sessionCase(ephemeral),
 		refusalCase(),
+		raceCase(),
 		electionCase(),
 		cacheOf(exact),
 		cacheOf(atLeast),

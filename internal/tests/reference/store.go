@@ -229,6 +229,8 @@ func (s *Store) System(mode string) clients.System {
 			return keeper{c}
 		case refusing:
 			return refuser{keeper{c}}
+		case racing:
+			return racer{keeper{c}}
 		case elected:
 			return elector{c}
 		case modelled:

@@ -79,3 +79,10 @@ type Move struct {
 	// Accepted is set if that node has acknowledged the write.
 	Accepted bool
 }
+
+// A Racer is a session.Keeper that can send several requests of a session at the same time.
+type Racer interface {
+	// CloseAmid is like CloseSession, but also tries to create entries with these names, without waiting for any
+	// answer in between. The system may accept or refuse each of them, but none may outlive the session.
+	CloseAmid(ctx context.Context, session any, key string, names []string) (alive bool, err error)
+}
