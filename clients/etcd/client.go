@@ -38,6 +38,9 @@ type Client struct {
 	locks   locks
 	stream  stream
 
+	checksReplies bool
+	lastChecked   atomic.Int64 // the store's revision at the last findChecked
+
 	electing electing
 	peers    peers
 }
@@ -54,6 +57,7 @@ func Open(ctx context.Context, t clients.Target) (*Client, error) {
 	c := &Client{weak: reads == serializable || reads == "local", limit: t.Timeout, guarded: t.Options.String("recipe") == recipeGuarded}
 	c.electing.checked = t.Options.String("campaign") == campaignChecked
 	c.peers.target, c.peers.open = t, map[string]peer{}
+	c.checksReplies = t.Options.Bool("check-replies")
 	c.style = offer().Style(t.Options)
 	access := clients.AccessTo(t.Cluster)
 	var dialed atomic.Bool
@@ -165,6 +169,9 @@ func (c *Client) get(ctx context.Context, key string, weak bool) (history.Reply,
 
 // find reads a key or a range in the given form.
 func (c *Client) find(ctx context.Context, form, key string, weak bool, opts ...clientv3.OpOption) ([]*mvccpb.KeyValue, error) {
+	if c.checksReplies && len(opts) == 0 && (form == forms.Transaction || form == nested) {
+		return c.findChecked(ctx, form, key, weak)
+	}
 	if weak {
 		opts = append(opts, clientv3.WithSerializable())
 	}

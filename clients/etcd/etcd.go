@@ -67,7 +67,7 @@ func System() clients.System {
 			clients.Reads("linearizable reads are confirmed by a quorum; serializable (or local) reads return the member's own data, which may be stale",
 				[]string{serializable, "local"}, linearizable, serializable, "local"),
 			recipeOption(), offer().Form(), offer().Size(),
-			campaignOption(), besideOption(), bulk.Option(),
+			campaignOption(), crossCheckOption(), besideOption(), bulk.Option(),
 			{
 				Name: "strict-reconfig", Kind: options.Bool, Default: "false",
 				Doc:       "etcd's --strict-reconfig-check: change the membership only if all members were connected for the last 5 s",
