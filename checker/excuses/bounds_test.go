@@ -175,3 +175,19 @@ func TestWhichRollbacksAnExceptionAllows(t *testing.T) {
 		}
 	}
 }
+
+func TestAMildDelayDoesNotTurnARequestedFailoverIntoAnUnplannedOne(t *testing.T) {
+	for _, c := range []struct {
+		fault   string
+		millis  float64
+		excuses bool
+	}{{"delay", 20, false}, {"delay", 900, true}, {"delay", 0, true}, {"loss", 20, true}} {
+		run, _ := caseOf(t, stale+"99-102 "+c.fault+" n1+n2; 100 admin:failover n1; 100.5 promoted n2;")
+		for i := range run.Faults {
+			run.Faults[i].Evidence = map[string]any{"delay_ms": c.millis}
+		}
+		if got := excuses.Rollbacks(run.Replication(), needs(cause.UnplannedFailover)); (len(got) > 0) != c.excuses {
+			t.Errorf("%s of %v ms allows the rollbacks %v", c.fault, c.millis, got)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/checker/rollback"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/history/traits"
 )
 
@@ -213,11 +214,21 @@ func (c Case) failover(unplanned bool) string {
 	return ""
 }
 
-// planned reports whether a fail-over at this time was requested, while no fault disturbed the nodes.
+// planned reports whether a fail-over at this time was requested, while no fault can have caused it.
 func (c Case) planned(at time.Duration) bool {
 	c.from, c.to = at, at
 	requested := c.fault(logLag, func(s faults.Span) bool { return s.Traits().Has(traits.Failover) })
-	return requested != "" && c.fault(rollback.Settling, disrupts) == ""
+	return requested != "" && c.fault(rollback.Settling, canDepose) == ""
+}
+
+// mildDelay is far below the timeouts after which nodes replace their primary, which are a second or more.
+const mildDelay = 50 * time.Millisecond
+
+// canDepose reports whether a fault can have made the nodes replace their primary.
+func canDepose(s faults.Span) bool {
+	measured := evidence.FactsOf(s.Evidence).Delay
+	isMild := s.Kind() == "delay" && measured > 0 && measured <= mildDelay
+	return disrupts(s) && !isMild
 }
 
 // calm returns the first time from `at` on without a fault.

@@ -96,69 +96,6 @@ func await(ctx context.Context, otherwise string, done func() (bool, error)) err
 	}
 }
 
-// failOver promotes a replica, and waits until its new role is reported.
-func failOver(ctx context.Context, a cluster.Attempt) (map[string]any, error) {
-	ctx, cancel := context.WithTimeout(ctx, taskTimeout)
-	defer cancel()
-	t := clients.TargetOf(a, askTimeout)
-	if t.Options.String("mode") == clustered {
-		return takeOver(ctx, t, a)
-	}
-	old, err := primaryFor(ctx, t)
-	if err != nil {
-		return nil, err
-	}
-	s, err := dial(ctx, t, t.Node, sentinelPort)
-	if err != nil {
-		return nil, err
-	}
-	defer s.close()
-	a.Announce(map[string]any{"from": old.Name})
-	if err := s.rdb.Do(ctx, "SENTINEL", "FAILOVER", nameOfPrimary(t.Options)).Err(); err != nil {
-		return nil, classify(err, true)
-	}
-	var now cluster.Node
-	if err := await(ctx, old.Name+" is still the primary", func() (bool, error) {
-		now, err = primaryFor(ctx, t)
-		return err == nil && now.Name != old.Name, nil
-	}); err != nil {
-		return nil, err
-	}
-	return map[string]any{"to": now.Name}, nil
-}
-
-// takeOver makes a replica in a cluster replace its primary. If the attempt's node is a primary, it
-// chooses another node.
-func takeOver(ctx context.Context, t clients.Target, a cluster.Attempt) (map[string]any, error) {
-	nodes := a.Cluster.Nodes()
-	candidates := []cluster.Node{a.Node}
-	for _, i := range a.Rand.Perm(len(nodes)) {
-		candidates = append(candidates, nodes[i])
-	}
-	for _, n := range candidates {
-		if _, err := replicasOf(ctx, a.Cluster, n); errors.Is(err, errReplica) {
-			return nil, promote(ctx, t, n, a.Announce)
-		}
-	}
-	return nil, errors.New("no replica responds")
-}
-
-func promote(ctx context.Context, t clients.Target, replica cluster.Node, announce func(map[string]any)) error {
-	c, err := dial(ctx, t, replica, redisPort)
-	if err != nil {
-		return err
-	}
-	defer c.close()
-	announce(map[string]any{"to": replica.Name})
-	if err := c.rdb.ClusterFailover(ctx).Err(); err != nil {
-		return classify(err, true)
-	}
-	return await(ctx, replica.Name+" is still a replica", func() (bool, error) {
-		info, err := c.rdb.Info(ctx, "replication").Result()
-		return strings.Contains(info, "role:master"), err
-	})
-}
-
 // upgradable implements clients.System.Versions.Upgrade.
 func upgradable(from, to string) error {
 	if parts := strings.Split(from, "."); len(parts) > 1 && release.Before(to, parts[0]+"."+parts[1]) {

@@ -93,7 +93,7 @@ func System() clients.System {
 				[]string{replicaReads}, "primary", replicaReads),
 			recipeOption(), offer().Form(), offer().Size(), followOption(), trustOption(),
 			renewOption(), strayOption(), besideOption(), modulesOption(),
-			crossCheckOption(), prioritiesOption(),
+			crossCheckOption(), prioritiesOption(), failoverGapOption(),
 			{
 				Name: "wait", Kind: options.Int, Default: "0", Min: "0", Max: "8",
 				Doc:   "how many replicas must acknowledge a write (WAIT)",

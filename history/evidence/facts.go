@@ -16,7 +16,9 @@ type Facts struct {
 	NotReset string
 	// States maps each target to the state of its processes.
 	States map[string]any
-	Disk   string // the variant of a disk fault
+	// Delay is the median time that packets took under a fault of links, or 0. That fault writes it itself.
+	Delay time.Duration
+	Disk  string // the variant of a disk fault
 	// Needs is the file system that the losses of a power cut need, such as NeedsXFS. It is "" if nothing was
 	// lost, and in the simulator.
 	Needs string
@@ -82,6 +84,7 @@ func FactsOf(evidence any) Facts {
 	}
 	f.States, _ = m["states"].(map[string]any)
 	f.Needs = text(m["needs"])
+	f.Delay, _ = duration(m["delay_ms"])
 	f.NotReset = text(m["not_reset"])
 	f.Clean = m["clean"] == true
 	f.Readmitted = m["readmitted"] == true
@@ -110,14 +113,21 @@ func durations(millis any) map[string]time.Duration {
 	}
 	offsets := map[string]time.Duration{}
 	for node, v := range ms {
-		switch v := v.(type) {
-		case float64:
-			offsets[node] = time.Duration(v * float64(time.Millisecond))
-		case int64:
-			offsets[node] = time.Duration(v) * time.Millisecond
+		if d, isNumber := duration(v); isNumber {
+			offsets[node] = d
 		}
 	}
 	return offsets
+}
+
+func duration(millis any) (_ time.Duration, isNumber bool) {
+	switch ms := millis.(type) {
+	case float64:
+		return time.Duration(ms * float64(time.Millisecond)), true
+	case int64:
+		return time.Duration(ms) * time.Millisecond, true
+	}
+	return 0, false
 }
 
 // These stand in the error of a start if a node has ended by itself, or if the nodes respond but stay apart.
