@@ -100,9 +100,12 @@ func (in *inputs) of(op history.Event) any {
 	return in.byLabel[label{op.F, key, text}]
 }
 
+// readDraws finds a read for each of thousands of keys, even if only one input in a thousand is a read.
+const readDraws = 20_000
+
 // drawRead returns an input that only reads a key, if it finds one.
 func (o *Object) drawRead(random *rand.Rand, key string) (_ any, found bool) {
-	for try := 0; try < trialDraws && o.Reads != nil; try++ {
+	for try := 0; try < readDraws && o.Reads != nil; try++ {
 		if input := o.inputs.draw(random, 0, key); o.Reads(input) {
 			return input, true
 		}

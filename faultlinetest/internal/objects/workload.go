@@ -42,17 +42,21 @@ func (o *Object) instance(p workloads.Params) (*workloads.Instance, error) {
 }
 
 func (o *Object) finalReads(keys []string) generator.Generator {
+	return workloads.Everywhere(o.readsOf(keys), nil)
+}
+
+// readsOf returns a read of each key.
+func (o *Object) readsOf(keys []string) (reads []history.Event) {
 	if !o.inputs.haveKeys {
 		keys = []string{""}
 	}
-	var reads []history.Event
 	random := rand.New(rand.NewPCG(0, 0))
 	for _, key := range keys {
 		if input, found := o.drawRead(random, key); found {
 			reads = append(reads, o.invocation(input, key))
 		}
 	}
-	return workloads.Everywhere(reads, nil)
+	return reads
 }
 
 // finalCalls is for an object without reads. A key is replaced after a few unknown outcomes, so hardly any outlives an
