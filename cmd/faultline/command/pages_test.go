@@ -71,9 +71,10 @@ func writeOptions(b *strings.Builder, e entry, firstOwner map[string]string) {
 	shared := map[string][]string{}
 	for _, o := range e.Options {
 		row := fmt.Sprintf("| `%s` | %s | %s | %s |\n", o.Name, tableCell(valuesOf(o)), tableCell(o.Default), tableCell(meaningOf(o)))
-		owner, isRepeated := firstOwner[row]
+		same := strings.Replace(row, "`"+e.Name+".", "`", 1) // the options of a fault begin with its name
+		owner, isRepeated := firstOwner[same]
 		if !isRepeated {
-			firstOwner[row], rows = e.Name, append(rows, row)
+			firstOwner[same], rows = e.Name, append(rows, row)
 			continue
 		}
 		if shared[owner] == nil {

@@ -3,7 +3,6 @@ package doctor
 import (
 	"flag"
 	"fmt"
-	"maps"
 	"os"
 	"runtime"
 	"slices"
@@ -37,33 +36,13 @@ func TestCatalogue(t *testing.T) {
 		page.WriteString(strings.Repeat("|---", len(columns)) + "|\n")
 	}
 	yes := map[bool]string{true: "yes", false: "no"}
-	page.WriteString("# Systems, workloads and faults\n\n`make docs` generates this page. [options.md](options.md) has all options.\n")
+	page.WriteString("# Systems and faults\n\n`make docs` generates this page. " +
+		"[options.md](options.md) describes each [workload](options.md#workloads) and [fault](options.md#faults).\n")
 
 	table("Systems", "system", "versions", "workloads", "has a leader", "can change members", "fail-over by default")
 	cells := lab.Matrix()
 	for _, s := range lab.Systems {
 		row(s.Name, strings.Join(s.Versions.Known, ", "), workloadsOf(s, cells), yes[s.Leader.Find != nil], yes[s.Admin.Members != nil], failoverOf(s))
-	}
-	table("Maintenance tasks", "system", "fault", "description")
-	for _, s := range lab.Systems {
-		for _, name := range slices.Sorted(maps.Keys(s.Admin.Commands)) {
-			row(s.Name, "`admin:"+name+"`", "runs `"+strings.Join(s.Admin.Commands[name], " ")+"`")
-		}
-		for _, task := range s.Admin.Tasks {
-			row(s.Name, "`admin:"+task.Name+"`", task.Doc)
-		}
-	}
-	table("Workloads", "workload", "description")
-	for _, w := range lab.Workloads {
-		row(w.Name, w.Doc)
-	}
-	table("Faults", "fault", "description", "variants")
-	for _, f := range lab.Faults {
-		var variants []string
-		for _, a := range f.Args {
-			variants = append(variants, a.Name)
-		}
-		row(f.Name, f.Doc, strings.Join(variants, ", "))
 	}
 	table("Where faults are possible", "fault", onLocal, onDocker, onSim)
 	l, err := localCluster(t.TempDir())
