@@ -11,7 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/history/traits"
 )
 
-// transfersMax limits the transfers of one way, since each is compared with all reads. A suite's case has about ten.
+// transfersMax limits the transfers of one way, since each is compared with all reads.
 const transfersMax = 60
 
 // A transfer has brought a node the state that was written between `from` and `to`.
@@ -45,6 +45,8 @@ func (r Run) transfers(name string) (all []transfer) {
 		all = r.restarts(true)
 	case way.Reconnect:
 		all = r.reconnects()
+	case way.Interrupt:
+		all = r.interrupts()
 	case way.Migration:
 		all = r.migrations()
 	default:
@@ -58,6 +60,14 @@ func (r Run) logged(name string) (all []transfer) {
 	lines := r.Logged[name]
 	for _, l := range lines[:min(len(lines), transfersMax)] {
 		all = append(all, transfer{fits: at(l.Node), to: l.At, arrived: l.At, replaced: r.nextSnapshot(l.Node, l.At)})
+	}
+	return all
+}
+
+// interrupts returns a transfer of all earlier state for each node that was hit. A snapshot may complete its recovery.
+func (r Run) interrupts() (all []transfer) {
+	for _, hit := range r.Interrupts {
+		all = append(all, transfer{fits: at(hit.Node), to: hit.At, arrived: hit.At, replaced: history.Forever})
 	}
 	return all
 }
@@ -170,11 +180,27 @@ func (r Run) hasAcknowledged(node string, during nodestates.Period) bool {
 // inTransit is how long a request may take to reach its node, if no answer shows that it has.
 const inTransit = 100 * time.Millisecond
 
-// askedWhileCutOff reports whether a node that was cut off has got a request. To refuse it is a correct answer.
-func (r Run) askedWhileCutOff() bool {
+// askedWhileCutOff counts the periods in which a node was cut off, and has got a request. To refuse it is a correct answer.
+func (r Run) askedWhileCutOff() (times int) {
+	for node := range r.Nodes.Nodes {
+		periods := r.Nodes.Periods(nodestates.Always(), func(s *nodestates.State) bool { return s.IsCutOff(node) })
+		for _, cutOff := range periods[:min(len(periods), transfersMax)] {
+			if r.wasAsked(node, cutOff) {
+				times++
+			}
+		}
+	}
+	return min(times, transfersMax)
+}
+
+// wasAsked reports whether a request has reached a node in a period in which that was cut off.
+func (r Run) wasAsked(node int, cutOff nodestates.Period) bool {
 	h := r.History
 	for op := range h.Len() {
-		node, succeeded := r.Nodes.Position(rollback.Source(h, op)), h.Type(op) == history.OK
+		if h.Invoke(op) < cutOff.From || h.Invoke(op) > cutOff.To || rollback.Source(h, op) != r.Nodes.Nodes[node] {
+			continue
+		}
+		succeeded := h.Type(op) == history.OK
 		arriving := nodestates.Period{From: h.Invoke(op), To: min(h.Done(op), h.Invoke(op)+inTransit)}
 		if r.Nodes.Throughout(arriving, func(s *nodestates.State) bool { return s.IsCutOff(node) && (succeeded || s.ClientsWork()) }) {
 			return true

@@ -24,8 +24,10 @@ type Run struct {
 	History *history.History
 	Nodes   *nodestates.Timeline
 	// Logged has the lines for each way. It has no entry for a way that the logs cannot show.
-	Logged  map[string][]Line
-	Answers Answers
+	Logged map[string][]Line
+	// Interrupts has the nodes that the interrupts of rounds have hit, with the ends of these rounds.
+	Interrupts []Line
+	Answers    Answers
 }
 
 // Answers says whose copy of the data a read has shown.
@@ -47,9 +49,12 @@ func (r Run) Tested(ctx context.Context) (tested []way.Tested) {
 	}
 	reads := r.reads()
 	for _, name := range way.All() {
-		seen, led := r.readAfter(ctx, r.transfers(name), reads)
-		if seen || name == way.Partition && r.askedWhileCutOff() {
-			tested = append(tested, way.Tested{Way: name, Led: led})
+		times, led := r.readAfter(ctx, r.transfers(name), reads)
+		if name == way.Partition {
+			times = r.askedWhileCutOff()
+		}
+		if times > 0 {
+			tested = append(tested, way.Tested{Way: name, Led: led, Times: times})
 		}
 	}
 	return tested
@@ -68,21 +73,20 @@ func (r Run) Occurred() (names []string) {
 	return names
 }
 
-// readAfter reports whether a read has found the state of some transfer, and whether its node led then.
-func (r Run) readAfter(ctx context.Context, transfers []transfer, reads []read) (seen, led bool) {
+// readAfter counts the transfers whose state a read has found, and reports whether the node of such a read led then.
+func (r Run) readAfter(ctx context.Context, transfers []transfer, reads []read) (times int, led bool) {
 	for _, t := range transfers {
 		if ctx.Err() != nil {
 			break
 		}
-		for _, read := range reads {
-			if !t.shownBy(read) {
-				continue
-			}
-			seen = true
-			if !t.moves && r.Nodes.ElectedBetween(read.node, t.arrived, read.invoked) {
-				return true, true
-			}
+		if !slices.ContainsFunc(reads, t.shownBy) {
+			continue
 		}
+		times++
+		leads := func(found read) bool {
+			return t.shownBy(found) && r.Nodes.ElectedBetween(found.node, t.arrived, found.invoked)
+		}
+		led = led || !t.moves && slices.ContainsFunc(reads, leads)
 	}
-	return seen, false
+	return times, led
 }

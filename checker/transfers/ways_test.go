@@ -2,6 +2,7 @@ package transfers_test
 
 import (
 	"context"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -210,5 +211,21 @@ func TestTheSearchEndsWithItsContext(t *testing.T) {
 	cancel()
 	if got := runOf(t, "1 n1 write k 1; 2-4 kill n2; 6 n2 read k 1").Tested(ctx); got != nil {
 		t.Errorf("got %v", got)
+	}
+}
+
+func TestEachEventIsCountedIfItWasTested(t *testing.T) {
+	const text = "1 n1 write k 1; 2-3 kill n2; 4-5 kill n2; 6 n2 read k 1; 7-8 kill n2;" +
+		"10-11 partition n3; 10.5 n3 read! k null; 12-13 partition n3; 14-15 partition n1; 14.5 n1 read! k null"
+	run := runOf(t, text)
+	run.Interrupts = []transfers.Line{{Node: "n2", At: 4 * time.Second}, {Node: "n3", At: 4 * time.Second}}
+	got := map[string]int{}
+	for _, w := range run.Tested(t.Context()) {
+		got[w.Way] = w.Times
+	}
+	// Nobody has read after the third restart, in the second partition, or at n3 after its interrupt.
+	want := map[string]int{way.Restart: 2, way.Reconnect: 2, way.Partition: 2, way.Interrupt: 1}
+	if !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

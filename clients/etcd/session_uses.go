@@ -98,7 +98,7 @@ func (c *Client) CloseAmid(ctx context.Context, session any, key string, names [
 	runtime.Gosched() // otherwise the revoke would almost always be sent first
 	alive, err = c.CloseSession(ctx, id)
 	for _, ended := range racing {
-		_ = <-ended // any result is allowed, and later lists show what has remained
+		<-ended //nolint:errcheck // any result is allowed, and later lists show what has remained
 	}
 	return alive, err
 }

@@ -13,12 +13,13 @@ const (
 	Compaction = "compaction" // a node rewrites its files
 	Reconnect  = "reconnect"  // a client loses its connection, and opens another
 	Partition  = "partition"  // a client asks a node that no new state can reach
+	Interrupt  = "interrupt"  // a fault hits a node at a chosen message or file operation, such as in its catch-up
 	Migration  = "migration"  // keys move to another shard
 )
 
 // All returns the ways in the order in which tables show them.
 func All() []string {
-	return []string{Election, Log, Truncation, Snapshot, Restart, PowerCut, Compaction, Reconnect, Partition, Migration}
+	return []string{Election, Log, Truncation, Snapshot, Restart, PowerCut, Compaction, Reconnect, Partition, Interrupt, Migration}
 }
 
 // Phrase returns the words for a way in a sentence, such as "an election".
@@ -30,6 +31,8 @@ func Phrase(name string) string {
 		return "a catch-up from the log"
 	case PowerCut:
 		return "a power cut"
+	case Interrupt:
+		return "an interrupt"
 	}
 	return "a " + name
 }
@@ -55,6 +58,8 @@ func Missing(name string) string {
 		return "no fault ended the connections of clients"
 	case Partition:
 		return "no running node was cut off from the leader or from a majority"
+	case Interrupt:
+		return "no node reached the message or the file operation of a round's interrupt"
 	}
 	return "no keys were moved to another shard"
 }
@@ -64,4 +69,6 @@ type Tested struct {
 	Way string `json:"way"`
 	// Led is set if the node that had received the state has also returned it after winning an election.
 	Led bool `json:"led,omitempty"`
+	// Times is how often the run has tested the way. It is 0 in the results of releases that did not count.
+	Times int `json:"times,omitempty"`
 }

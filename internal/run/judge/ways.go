@@ -19,6 +19,11 @@ import (
 // limit of a checker.
 func addWays(ctx context.Context, e Evidence, lines paths.Lines, res *rundir.Results) {
 	run := transfers.Run{History: e.History, Logged: loggedWays(e.Test, lines)}
+	for _, round := range e.Test.Rounds {
+		if round.Interrupted != "" {
+			run.Interrupts = append(run.Interrupts, transfers.Line{Node: round.Interrupted, At: round.End})
+		}
+	}
 	switch {
 	case e.Test.SystemFile != "" || e.Test.Client != "":
 		run.Answers = transfers.ByAnyNode

@@ -7,12 +7,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/faultline-dev/faultline/checker/cause/way"
 	"github.com/faultline-dev/faultline/checker/outages"
 )
 
 // withoutOutages are the builds that recorded no outages, ways or rollbacks, and whose suites had no promises.
 var withoutOutages = slices.Concat(withoutPreflight, []string{"9292df7c"})
+
+// releasedWay has the fields of way.Tested that a release has stored.
+type releasedWay struct {
+	Way string
+	Led bool
+}
 
 // measuredRun is what a run has measured. It has no messages and no example anomalies, since both may change.
 type measuredRun struct {
@@ -20,7 +25,7 @@ type measuredRun struct {
 	Totals  map[string]struct{}
 	Ops     struct{ Total int }
 	Outages outages.Report
-	Ways    []way.Tested
+	Ways    []releasedWay
 	Rounds  []struct {
 		Connected, Away []string
 		Leader          string
@@ -38,7 +43,7 @@ func (r measuredRun) agreesWith(stored measuredRun) bool {
 // replayed returns what a replay of a stored run of the bundled store must measure. Those releases also counted a way for
 // a follower, although it passes its reads on to the leader.
 func (r measuredRun) replayed() measuredRun {
-	r.Ways = slices.DeleteFunc(slices.Clone(r.Ways), func(w way.Tested) bool {
+	r.Ways = slices.DeleteFunc(slices.Clone(r.Ways), func(w releasedWay) bool {
 		return !w.Led && w.Way != "partition" && w.Way != "reconnect"
 	})
 	return r
@@ -87,7 +92,7 @@ func TestStoredOutage(t *testing.T) {
 func TestStoredRollbacks(t *testing.T) {
 	type run struct {
 		Verdict, Image string
-		Ways           []way.Tested
+		Ways           []releasedWay
 		Rollbacks      []struct {
 			Cause   string
 			Writes  int
