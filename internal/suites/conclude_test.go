@@ -113,7 +113,11 @@ func TestSuitesOfSystemsAreCompleteAndShort(t *testing.T) {
 		if !slices.ContainsFunc(s.Cases, func(c Case) bool { return c.Test.Options["plan"] == "rounds" }) {
 			t.Errorf("%s has no rounds", name)
 		}
-		if total > 8*time.Minute {
+		limit := 8 * time.Minute
+		if s.Parallel() == AsManyAsFit { // two cores hold about two cases at a time
+			total, limit = total/2, 5*time.Minute
+		}
+		if total > limit {
 			t.Errorf("%s takes about %v", name, total)
 		}
 	}

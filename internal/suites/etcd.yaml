@@ -2,12 +2,13 @@
 name: etcd
 description: >-
   etcd's registers, locks, caches, leases and watches, across elections, snapshots, restarts and power cuts.
+parallel: auto # the cases start in their order, so those that reject most come first, and the short ones last
 
 promises:
   - name: registers
     text: Reads, writes and transactions are linearizable.
     source: https://etcd.io/docs/v3.6/learning/api_guarantees/
-    workloads: [register]
+    workloads: [register, append]
   - name: durability
     text: An acknowledged write stays, all members have the same data, and each member starts again after a crash.
     source: https://etcd.io/docs/v3.6/learning/api_guarantees/
@@ -74,31 +75,31 @@ x-all: &all
   keys: 24
   rate: 600
 
+x-races: &races
+  form: mixed
+  check-replies: true
+  races: true
+  refusals: true
+  session:ttl: 2s
+  register:ops-per-key: 40
+
 runs:
-  - name: registers are linearizable
-    tests: {registers: [election, partition], progress: [election, partition]}
-    expect: {known-bugs: unfixed, max-outage: 15s}
-    workload: register
-    concurrency: 12
-    keys: 4
-    rate: 800
-    opts: {form: mixed, level: linearizable, snapshot-count: 100000}
-    plan:
-      rounds:
-        - {for: 1s}
-        - {away: [follower1], for: 1s}
-        - {away: [follower1], silent: true, for: 1s}
-        - {for: 1s}
-        - {away: [leader], silent: true, for: 1s}
-        - {for: 1s}
-        - {away: [leader], fault: pause, for: 500ms}
-        - {for: 1s}
-        - {away: [follower1], fault: pause, for: 1s}
-        - {for: 500ms}
-        - {away: [leader], fault: kill, for: 500ms}
-        - {for: 1s, then: "admin:transfer"}
-        - {cut: "leader|follower1", silent: true, for: 3s} # long enough for that follower to call elections
-        - {for: 1s}
+  - name: requests race with each other and with the end of their lease
+    tests: {registers: [], leases: [], watches: []}
+    workload: register,session,append,watch
+    concurrency: 9
+    keys: 2
+    rate: 0
+    nemesis: none
+    time: 5s
+    opts: {<<: *races, register:ops-per-key: 400, min-ok: 10, without: mixed-transactions, watchers: 10, burst: 0, snapshot-count: 100000}
+  - name: watchers get every event
+    tests: {watches: []}
+    workload: watch
+    nemesis: ["admin:compact"]
+    time: 10s
+    rate: 0
+    opts: {without: mixed-transactions}
   # The workloads session and watch make a member keep only 100 entries. A release that always keeps 5,000 gets a
   # burst of writes from the workload watch.
   - name: members catch up from a snapshot
@@ -123,27 +124,6 @@ runs:
         - {away: [follower1], for: 2s}
         - {away: [follower1], for: 500ms}
         - {away: [leader], for: 3s}
-  - name: members catch up from the log
-    tests:
-      registers: &logs [election, log, truncation, compaction]
-      durability: *logs
-      locks: *logs
-      caches: *logs
-      leases: *logs
-      watches: *logs
-    <<: *all
-    opts: {<<: *opts, burst: 0, snapshot-count: 100000, catchup-entries: ""} # "" is etcd's own value
-    plan:
-      rounds:
-        - {for: 2500ms}
-        - {away: [leader], silent: true, for: 1s}
-        - {away: [follower1], for: 500ms, then: "admin:bulk"} # the follower then needs several messages
-        - {away: [leader], for: 2s}
-        - {for: 1s, then: "admin:compact"}
-        - {for: 1s, then: "admin:defragment"}
-        - {away: [follower1], for: 1s, then: "admin:compact"}
-        - {away: [follower1], for: 500ms}
-        - {away: [leader], for: 4s}
   - name: members restart
     tests:
       registers: &restarts [restart, power-cut, reconnect]
@@ -169,6 +149,96 @@ runs:
         - {for: 3s}
         - {away: [leader, follower1, follower2], fault: "disk:lose-unsynced"}
         - {for: 3s}
+  - name: members catch up from the log
+    tests:
+      registers: &logs [election, log, truncation, compaction]
+      durability: *logs
+      locks: *logs
+      caches: *logs
+      leases: *logs
+      watches: *logs
+    <<: *all
+    opts: {<<: *opts, burst: 0, snapshot-count: 100000, catchup-entries: ""} # "" is etcd's own value
+    plan:
+      rounds:
+        - {for: 2500ms}
+        - {away: [leader], silent: true, for: 1s}
+        - {away: [follower1], for: 500ms, then: "admin:bulk"} # the follower then needs several messages
+        - {away: [leader], for: 2s}
+        - {for: 1s, then: "admin:compact"}
+        - {for: 1s, then: "admin:defragment"}
+        - {away: [follower1], for: 1s, then: "admin:compact"}
+        - {away: [follower1], for: 500ms}
+        - {away: [leader], for: 4s}
+  # No snapshot repairs what a crash has left behind. The second crash hits a member that replays its log, or catches up.
+  - name: members crash twice in a row
+    tests: {registers: &crashes [interrupt, restart, power-cut], durability: *crashes, leases: *crashes}
+    <<: *all
+    workload: register,set,session,append
+    rate: 400
+    opts: {<<: *races, snapshot-count: 300, catchup-entries: ""}
+    plan:
+      rounds:
+        - {for: 1s}
+        - {away: [follower1], fault: kill, for: 200ms}
+        - {for: 100ms, interrupt: {fault: kill, when: {node: absent1, after: sync, path: db, count: 4}}}
+        - {for: 500ms}
+        - {away: [follower1], fault: "disk:lose-unsynced", for: 200ms}
+        - {for: 100ms, interrupt: {fault: "disk:lose-unsynced", when: {node: absent1, before: sync, path: "*.wal", count: 2}}}
+        - {for: 500ms}
+        - {away: [leader], fault: kill, for: 200ms}
+        - {for: 100ms, interrupt: {fault: "disk:lose-unsynced", when: {node: absent1, after: create, path: "*.snap"}}}
+        - {for: 500ms}
+        - {for: 100ms, interrupt: {fault: "disk:lose-unsynced", when: {node: leader, after: sync, path: "*.snap"}}}
+        - {for: 500ms}
+        - {for: 100ms, interrupt: {fault: "disk:torn", when: {node: follower1, after: write, path: db, count: 10}}}
+        - {for: 500ms}
+        - {for: 100ms, interrupt: {fault: "disk:torn", when: {node: follower1, after: write, path: "*.wal", count: 10}}}
+        - {for: 1s}
+  - name: registers are linearizable
+    tests: {registers: [election, partition], progress: [election, partition]}
+    expect: {known-bugs: unfixed, max-outage: 15s}
+    workload: register
+    concurrency: 12
+    keys: 4
+    rate: 800
+    opts: {form: mixed, level: linearizable, snapshot-count: 100000}
+    plan:
+      rounds:
+        - {for: 1s}
+        - {away: [follower1], for: 1s}
+        - {away: [follower1], silent: true, for: 1s}
+        - {for: 1s}
+        - {away: [leader], silent: true, for: 1s}
+        - {for: 1s}
+        - {away: [leader], fault: pause, for: 500ms}
+        - {for: 1s}
+        - {away: [follower1], fault: pause, for: 1s}
+        - {for: 500ms}
+        - {away: [leader], fault: kill, for: 500ms}
+        - {for: 1s, then: "admin:transfer"}
+        - {cut: "leader|follower1", silent: true, for: 3s} # long enough for that follower to call elections
+        - {for: 1s}
+  - name: members are interrupted while they install a snapshot
+    tests: {registers: &installs [interrupt], durability: *installs, leases: *installs}
+    <<: *all
+    workload: register,set,session,watch
+    rate: 400
+    opts: {<<: *races, snapshot-count: 50, without: mixed-transactions, watchers: 10}
+    plan:
+      rounds:
+        - {for: 1s}
+        - {away: [n3], for: 2s}
+        - {for: 300ms, interrupt: {fault: kill, when: {node: n3, after: write, path: "tmp*"}}}
+        - {for: 300ms, interrupt: {fault: "disk:lose-unsynced", when: {node: n3, after: rename, path: "*.snap.db"}}}
+        - {for: 300ms, interrupt: {fault: "disk:lose-unsynced", when: {node: n3, after: sync, path: "*.snap"}}}
+        - {for: 300ms, interrupt: {fault: kill, when: {node: n3, before: rename, path: db}}}
+        - {for: 300ms, interrupt: {fault: kill, when: {node: n3, after: rename, path: db}}}
+        - {for: 500ms}
+        - {away: [follower1], for: 2s}
+        - {away: [follower1], for: 1s}
+        - {for: 300ms, interrupt: {fault: kill, when: {node: leader, message: 30}}}
+        - {for: 1s}
   # Only two members get the writes, and the sync of one is held. After the power cut, only that one returns
   # beside the third. So it must have all that it has acknowledged, first as a follower, and then as the leader.
   - name: a power cut loses no acknowledged write
@@ -189,25 +259,55 @@ runs:
         - {for: 1s}
         - {away: [leader, follower1, follower2], fault: "disk:torn"}
         - {for: 1s}
-  - name: a single member loses no acknowledged write
-    tests: {durability: [power-cut]}
+  - name: partitions in rounds lose no write
+    tests: {durability: [election]}
     workload: set
-    nodes: 1
-    opts: {remove: 0, backend-interval: 1m} # only the log then has the writes
+    nemesis: [partition, kill]
+    time: 30s
+    opts: {plan: rounds}
+  # Locks and elections rest on leases, so they meet the same faults here. A renewed lease can expire early if the leader
+  # is paused: docs/findings.md.
+  - name: unrenewed leases do not expire early, and a guarded lock loses no update
+    tests: {caches: [election], leases: [election], locks: [partition]}
+    workload: cache,session,lock,election
+    concurrency: 9
+    keys: 20
+    rate: 400
+    opts:
+      form: mixed
+      session:ttl: 2s
+      refusals: true
+      cache:ops-per-key: 60
+      await-expiry: true
+      recipe: guarded
+      campaign: checked
+      acquire: wait
+      lock:ttl: 2s
+      election:ttl: 2s
+      hold: 500ms
+      contention: 3
     plan:
-      time: 6s
-      steps:
-        - {id: hold, fault: "call:hold", at: 1s, for: 1s, when: {before: sync, path: "*.wal"}}
-        - {fault: "disk:lose-unsynced", for: 500ms, when: {started: hold, delay: 300ms}}
-  - name: a member is killed in a defragmentation
-    tests: {registers: [restart, compaction]}
-    workload: register
-    opts: {backend-interval: 1m, register:ops-per-key: 40}
+      rounds:
+        - {for: 3s}
+        - {away: [leader], silent: true, for: 1500ms}
+        - {for: 2s}
+        - {away: [leader], fault: pause, for: 1500ms}
+        - {for: 2s}
+        - {away: [leader], fault: kill, for: 1500ms}
+        - {for: 2s, then: "admin:transfer"}
+        - {for: 2s}
+  - name: dozens of transfers, compactions and defragmentations lose nothing
+    tests: {registers: &tasks [election, compaction], durability: *tasks, watches: *tasks}
+    <<: *all
+    workload: register,set,watch
+    rate: 800
+    opts: {form: mixed, register:ops-per-key: 40, without: mixed-transactions, watchers: 10, burst: 0, snapshot-count: 100000, catchup-entries: ""}
     plan:
-      time: 9s
+      time: 12s
       steps:
-        - {fault: "admin:defragment", at: 2s, for: 5s}
-        - {fault: kill, for: 1s, when: {after: create, path: "db.tmp.*"}}
+        - {fault: "admin:defragment", at: 500ms, for: 11s, opts: {on: all, every: 100ms}}
+        - {fault: "admin:compact", at: 500ms, for: 4s, opts: {every: 100ms}} # a later one would remove a damaged revision
+        - {fault: "admin:transfer", at: 1s, for: 7s, opts: {every: 200ms}}
   - name: a member is killed again and again while it compacts
     tests: {registers: [restart], watches: []}
     workload: register,watch
@@ -241,17 +341,6 @@ runs:
       steps:
         - {fault: "admin:compact", at: 500ms, for: 17s, opts: {every: 40ms}} # it reaches the last write early in each lull
         - {fault: restart, targets: [n3], at: 1s, for: 16s, opts: {every: 1500ms}}
-  # The pause stops the leader's timers. So it still believes that it leads when its successor has already written.
-  - name: a deposed leader returns no old value
-    tests: {registers: [election, partition]}
-    workload: register
-    keys: 3
-    opts: {form: mixed, timeout: 300ms, ops-per-key: 40} # old keys keep values from before the election
-    plan:
-      time: 8s
-      steps:
-        - {id: cut, fault: "partition:leader", at: 1s, for: 4500ms}
-        - {fault: pause, for: 2500ms, when: {started: cut}}
   - name: reads stay fresh on slow links and disks
     tests: {registers: []}
     workload: register
@@ -264,37 +353,18 @@ runs:
       steps:
         - {fault: "loss:all", at: 1s, for: 5s, opts: {p: 0.05}}
         - {fault: "disk:slow", at: 7s, for: 3s, opts: {on: followers, by: 50ms}}
-  # Locks and elections rest on leases, so they meet the same faults here. A renewed lease can expire early if the leader
-  # is paused: docs/findings.md.
-  - name: unrenewed leases do not expire early, and a guarded lock loses no update
-    tests: {caches: [election], leases: [election], locks: [partition]}
-    workload: cache,session,lock,election
-    concurrency: 9
-    keys: 20
-    rate: 400
-    opts:
-      form: mixed
-      session:ttl: 2s
-      refusals: true
-      cache:ops-per-key: 60
-      await-expiry: true
-      recipe: guarded
-      campaign: checked
-      acquire: wait
-      lock:ttl: 2s
-      election:ttl: 2s
-      hold: 500ms
-      contention: 3
+  - name: a member is killed in a defragmentation
+    tests: {registers: [restart, compaction]}
+    workload: register
+    opts: {backend-interval: 1m, register:ops-per-key: 40}
     plan:
-      rounds:
-        - {for: 3s}
-        - {away: [leader], silent: true, for: 1500ms}
-        - {for: 2s}
-        - {away: [leader], fault: pause, for: 1500ms}
-        - {for: 2s}
-        - {away: [leader], fault: kill, for: 1500ms}
-        - {for: 2s, then: "admin:transfer"}
-        - {for: 2s}
+      time: 13s
+      steps:
+        - {fault: "admin:defragment", at: 2s, for: 10s, opts: {on: all, every: 500ms}}
+        - {fault: kill, for: 1s, when: {after: create, path: "db.tmp.*"}}
+        - &cut {fault: "disk:lose-unsynced", at: 5s, for: 200ms, when: {before: rename, path: "db.tmp.*"}}
+        - {<<: *cut, at: 7500ms, when: {after: rename, path: "db.tmp.*"}}
+        - {<<: *cut, at: 10s, when: {after: rename, path: "db.tmp.*", delay: 20ms}}
   - name: the same, with paused holders
     tests: {locks: []}
     workload: lock
@@ -302,26 +372,17 @@ runs:
     time: 12s
     keys: 3
     opts: {recipe: guarded, ttl: 2s, hold: 500ms}
-  - name: watchers get every event
-    tests: {watches: []}
-    workload: watch
-    nemesis: ["admin:compact"]
-    time: 10s
-    rate: 0
-    opts: {without: mixed-transactions}
-  - name: paused clients leave cache-aside fresh
-    tests: {cache-aside: []}
-    workload: cache-aside
-    nemesis: pause:clients # no strategy is correct if a write cannot reach the cache
-    time: 8s
+  # The pause stops the leader's timers. So it still believes that it leads when its successor has already written.
+  - name: a deposed leader returns no old value
+    tests: {registers: [election, partition]}
+    workload: register
     keys: 3
-    opts: {strategy: lease}
-  - name: partitions in rounds lose no write
-    tests: {durability: [election]}
-    workload: set
-    nemesis: [partition, kill]
-    time: 30s
-    opts: {plan: rounds}
+    opts: {form: mixed, timeout: 300ms, ops-per-key: 40} # old keys keep values from before the election
+    plan:
+      time: 8s
+      steps:
+        - {id: cut, fault: "partition:leader", at: 1s, for: 4500ms}
+        - {fault: pause, for: 2500ms, when: {started: cut}}
   - name: "control: serializable reads are stale"
     workload: register
     plan:
@@ -333,3 +394,20 @@ runs:
     keys: 3
     opts: {reads: serializable}
     expect: {anomalies: stale-read}
+  - name: paused clients leave cache-aside fresh
+    tests: {cache-aside: []}
+    workload: cache-aside
+    nemesis: pause:clients # no strategy is correct if a write cannot reach the cache
+    time: 8s
+    keys: 3
+    opts: {strategy: lease}
+  - name: a single member loses no acknowledged write
+    tests: {durability: [power-cut]}
+    workload: set
+    nodes: 1
+    opts: {remove: 0, backend-interval: 1m} # only the log then has the writes
+    plan:
+      time: 6s
+      steps:
+        - {id: hold, fault: "call:hold", at: 1s, for: 1s, when: {before: sync, path: "*.wal"}}
+        - {fault: "disk:lose-unsynced", for: 500ms, when: {started: hold, delay: 300ms}}

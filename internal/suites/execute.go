@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"hash/fnv"
+	"slices"
 	"sync"
 	"time"
 
@@ -67,6 +68,11 @@ func (t Try) overloaded() bool { return t.Overloaded }
 
 func (t Try) lackedFailover() bool { return t.NoWinner }
 
+// retriesOfUnknown counts the earlier attempts that use up Case.Retries.
+func (o Outcome) retriesOfUnknown() int {
+	return len(slices.DeleteFunc(slices.Clone(o.Tries), Try.overloaded))
+}
+
 // failure returns the reason why the run could not be tested, or nil.
 func (o Outcome) failure() error {
 	if o.Error == "" {
@@ -78,8 +84,9 @@ func (o Outcome) failure() error {
 // Options are the options of Execute.
 type Options struct {
 	// Run performs a test, as faultline.Lab.Run does.
-	Run      func(context.Context, faultline.Test) (faultline.Run, error)
-	Seed     uint64
+	Run  func(context.Context, faultline.Test) (faultline.Run, error)
+	Seed uint64
+	// Parallel is the number of runs at the same time, or AsManyAsFit.
 	Parallel int
 	FailFast bool
 	// Done contains the outcomes of an earlier, interrupted execution.
@@ -94,32 +101,38 @@ type Options struct {
 // runs in order. It starts no further run when the suite's time budget is used up or ctx is done.
 // With FailFast, it also stops as soon as a case has failed, or could not be tested.
 func Execute(ctx context.Context, s Suite, o Options) []Outcome {
+	return executeIn(ctx, newRoom(o.Parallel), s, o)
+}
+
+func executeIn(ctx context.Context, room *room, s Suite, o Options) []Outcome {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	x := &execution{s: s, o: o, begun: o.Now()}
 	x.plan()
-	work := make(chan int)
+	var waiting []int
+	var needs []float64
+	for i, run := range x.outcomes {
+		if run.State == Waiting {
+			waiting, needs = append(waiting, i), append(needs, needOf(s.Cases[run.Case]))
+		}
+	}
 	var wg sync.WaitGroup
-	for range max(1, o.Parallel) {
+	for len(waiting) > 0 {
+		next, seat := room.enter(ctx, needs)
+		if seat == nil {
+			break
+		}
+		i := waiting[next]
+		waiting, needs = slices.Delete(waiting, next, next+1), slices.Delete(needs, next, next+1)
 		wg.Go(func() {
-			for i := range work {
-				x.one(ctx, i)
-				if s.neverServes(x.outcomes[i]) || o.FailFast && x.lost(x.outcomes[i].Case) {
-					stop()
-				}
+			defer seat.leave()
+			x.one(ctx, i, seat)
+			if s.neverServes(x.outcomes[i]) || o.FailFast && x.lost(x.outcomes[i].Case) {
+				stop()
 			}
 		})
 	}
-	for i := range x.outcomes {
-		if x.outcomes[i].State != Waiting {
-			continue
-		}
-		select {
-		case work <- i:
-		case <-ctx.Done():
-		}
-	}
-	close(work)
+	room.close()
 	wg.Wait()
 	for i := range x.outcomes {
 		if x.outcomes[i].State == Waiting {
@@ -187,7 +200,7 @@ func (x *execution) set(i int, change func(*Outcome)) {
 	}
 }
 
-func (x *execution) one(ctx context.Context, i int) {
+func (x *execution) one(ctx context.Context, i int, seat *seat) {
 	if x.finished(ctx) {
 		x.set(i, func(o *Outcome) { o.State = Skipped })
 		return
@@ -195,19 +208,26 @@ func (x *execution) one(ctx context.Context, i int) {
 	c := x.s.Cases[x.outcomes[i].Case]
 	x.set(i, func(o *Outcome) { o.State = Running })
 	for {
-		last := x.try(ctx, c, x.outcomes[i])
+		last := x.try(seat.metered(ctx), c, x.outcomes[i])
 		t := Try{Why: last.Why(c.Expect), Folder: last.Folder, Took: last.Took}
 		if why := c.Expect.acceptance.secondChance(last); why != "" {
 			t.Why, t.NoWinner = why, true
-		} else if x.repeatsOverloaded(last) {
+		} else if x.repeatsOverloaded(last) || seat.hasOverloaded(last) {
 			t.Why, t.Overloaded = verdict.Overloaded, true
 		}
-		unknown := last.State == Undecided && len(last.Tries) < c.Retries
+		unknown := last.State == Undecided && last.retriesOfUnknown() < c.Retries
 		if !unknown && !t.overloaded() && !t.lackedFailover() || x.finished(ctx) {
 			x.set(i, func(o *Outcome) { *o = last })
 			return
 		}
 		x.set(i, func(o *Outcome) { o.Tries = append(o.Tries, t) })
+		if seat.mayBeDisturbed() {
+			seat.beAlone()
+		}
+		if x.finished(ctx) { // the suite has ended while the run waited
+			x.set(i, func(o *Outcome) { *o = last })
+			return
+		}
 	}
 }
 

@@ -24,3 +24,11 @@ func (x *execution) repeatsOverloaded(o Outcome) bool {
 	}
 	return x.futileRepeats < maxFutileRepeats && (o.State.Allowed() || o.State == Undecided)
 }
+
+// hasOverloaded reports whether a run must be repeated alone, because the suite's other runs may have overloaded the
+// machine. Servers get more slack on such a machine, so the run may have missed an anomaly. One that has found an
+// anomaly is not repeated, since it may not show again.
+func (s *seat) hasOverloaded(o Outcome) bool {
+	isOpen := o.State == Undecided || o.State == Expected && o.valid()
+	return isOpen && o.Results.Overloaded() && s.mayBeDisturbed()
+}

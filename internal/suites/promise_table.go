@@ -49,7 +49,11 @@ type promiseRow struct {
 }
 
 // A promiseCell has the folder of a run if that has broken the promise across the cell's way.
-type promiseCell struct{ Text, Folder string }
+type promiseCell struct {
+	Text, Folder string
+	// Times is how often the promise has held across the way, or 0 if the runs do not tell.
+	Times int
+}
 
 // Failed reports whether the cell is red.
 func (c promiseCell) Failed() bool { return c.Text == failed }
@@ -63,9 +67,10 @@ func (m Summary) promiseTable() *promiseTable {
 		return nil
 	}
 	t := &promiseTable{Ways: way.All(), Legend: promisesLegend}
-	if !m.asksFor(way.Migration) { // most systems have no shards
-		t.Ways = slices.DeleteFunc(t.Ways, func(name string) bool { return name == way.Migration })
-	}
+	t.Ways = slices.DeleteFunc(t.Ways, func(name string) bool {
+		isRare := name == way.Interrupt || name == way.Migration // most suites have neither interrupts nor shards
+		return isRare && !m.asksFor(name)
+	})
 	for _, p := range m.Suite.promises {
 		t.Rows = append(t.Rows, m.rowOf(p, t.Ways))
 	}
@@ -85,7 +90,7 @@ func (m Summary) rowOf(p promise, columns []string) promiseRow {
 	state, ways := m.resultOf(p)
 	row := promiseRow{promise: p, State: state, Label: state.Label()}
 	for _, name := range columns {
-		row.Cells = append(row.Cells, promiseCell{Text: cellOf(name, ways)})
+		row.Cells = append(row.Cells, cellOf(name, ways))
 	}
 	hasPassed := func(c CaseSummary) bool { return c.State.Allowed() && c.Expect.tests(p) }
 	if state == Skipped && slices.ContainsFunc(m.Cases, hasPassed) {
@@ -100,7 +105,7 @@ func (m Summary) rowOf(p promise, columns []string) promiseRow {
 			row.Folder = o.Folder
 			for _, name := range c.failedWays(p, o) {
 				if i := slices.Index(columns, name); i >= 0 {
-					row.Cells[i] = promiseCell{text, o.Folder}
+					row.Cells[i] = promiseCell{Text: text, Folder: o.Folder}
 				}
 			}
 		}
@@ -205,15 +210,20 @@ func (m Summary) resultOf(p promise) (_ State, ways []way.Tested) {
 	return state, ways
 }
 
-func cellOf(name string, ways []way.Tested) string {
-	led := slices.Contains(ways, way.Tested{Way: name, Led: true})
-	switch {
-	case led && name != way.Election:
-		return testedLed
-	case led || slices.Contains(ways, way.Tested{Way: name}):
-		return tested
+func cellOf(name string, ways []way.Tested) promiseCell {
+	cell := promiseCell{Text: notTested}
+	for _, w := range ways {
+		if w.Way != name {
+			continue
+		}
+		cell.Times += w.Times
+		if w.Led && name != way.Election {
+			cell.Text = testedLed
+		} else if cell.Text == notTested {
+			cell.Text = tested
+		}
 	}
-	return notTested
+	return cell
 }
 
 // texts returns the cells of a row. Those in which the promise was broken get the label of their state.

@@ -33,7 +33,7 @@ type duty struct {
 	ways []string
 }
 
-// waysIn returns the ways across which a run has tested a promise. A way may be listed twice.
+// waysIn returns the ways across which a run has tested a promise.
 func (p promise) waysIn(r rundir.Results) (all []way.Tested) {
 	if p.unbreakableIn(r) != "" {
 		return nil
@@ -43,8 +43,22 @@ func (p promise) waysIn(r rundir.Results) (all []way.Tested) {
 	}
 	for _, w := range r.Workloads {
 		if slices.Contains(p.workloads, w.Workload) {
-			all = append(all, w.Ways...)
+			all = merged(all, w.Ways)
 		}
+	}
+	return all
+}
+
+// merged adds the ways of a further workload. The workloads of a run meet the same events, so their counts do not add up.
+func merged(all, further []way.Tested) []way.Tested {
+	for _, w := range further {
+		i := slices.IndexFunc(all, func(other way.Tested) bool { return other.Way == w.Way })
+		if i < 0 {
+			all = append(all, w)
+			continue
+		}
+		all[i].Led = all[i].Led || w.Led
+		all[i].Times = max(all[i].Times, w.Times)
 	}
 	return all
 }

@@ -241,3 +241,21 @@ func TestACaseWithoutItsSituationNamesTheStepThatFailed(t *testing.T) {
 		}
 	}
 }
+
+func TestThePageSaysHowOftenEachEventWasTested(t *testing.T) {
+	t.Parallel()
+	s := read(t, `name: s
+promises: [{name: durability, text: Writes stay., workloads: [set, counter]}]
+runs: [{name: a, workload: "set,counter", repeat: 2, tests: {durability: [interrupt]}}]`)
+	r := rundir.Results{Workload: "set,counter", Verdict: checker.Valid, Workloads: []rundir.WorkloadResult{
+		{Workload: "set", Ways: []way.Tested{{Way: way.Interrupt, Times: 5}, {Way: way.Restart}}},
+		{Workload: "counter", Ways: []way.Tested{{Way: way.Interrupt, Times: 7, Led: true}}},
+	}}
+	table := Sum(s, []Outcome{{State: Expected, Results: r}, {Repeat: 1, State: Expected, Results: r}}).promiseTable()
+	// The two workloads of a run have met the same interrupts. An older result has no count.
+	for name, want := range map[string]promiseCell{way.Interrupt: {Text: testedLed, Times: 14}, way.Restart: {Text: tested}} {
+		if got := table.Rows[0].Cells[slices.Index(table.Ways, name)]; got != want {
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
+		}
+	}
+}

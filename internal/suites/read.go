@@ -150,9 +150,12 @@ func (p *reader) parallel(n *yaml.Node) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+	if text == "auto" {
+		return AsManyAsFit, nil
+	}
 	count, err := strconv.Atoi(text)
 	if err != nil || count < 1 || count > most {
-		return 0, p.Errorf(n, "parallel is %.40q; expected a number from 1 to %d", text, most)
+		return 0, p.Errorf(n, "parallel is %.40q; expected auto, or a number from 1 to %d", text, most)
 	}
 	return count, nil
 }

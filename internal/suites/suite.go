@@ -167,8 +167,8 @@ func timeOfPlan(plan string) time.Duration {
 	return fields.Time
 }
 
-// Parallel returns how many runs the suite's file wants at the same time. It is at least 1.
-func (s Suite) Parallel() int { return max(1, s.parallel) }
+// Parallel returns how many runs the suite's file wants at the same time, or AsManyAsFit.
+func (s Suite) Parallel() int { return cmp.Or(s.parallel, 1) }
 
 // Runs returns the number of runs in the suite.
 func (s Suite) Runs() int {

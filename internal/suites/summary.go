@@ -69,7 +69,7 @@ func (m Summary) Sentence() string {
 	var bugs []string
 	for _, c := range m.Cases {
 		bugs = append(bugs, c.allowedBugs()...)
-		isShownElsewhere := func(t Try) bool { return t.overloaded() || t.lackedFailover() } // in the comparison, or the table
+		isShownElsewhere := func(t Try) bool { return t.overloaded() || t.lackedFailover() } // in the comparison, the table, or with the case
 		tries += len(slices.DeleteFunc(c.Tries(), isShownElsewhere))
 	}
 	text := m.Conclusion().Headline + "."

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/cluster/usage"
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/harness"
 	"github.com/faultline-dev/faultline/internal/base/seeds"
 	"github.com/faultline-dev/faultline/internal/base/shell"
@@ -116,7 +117,8 @@ not be performed.`,
 		"after a failure, spend at most this time on experiments that show what it needs, for example 5m (default: 10m for your deployment)")
 	c.Flags().StringVar(&f.examining.Against, "against", "", againstDoc)
 	f.deployment.add(c.Flags())
-	c.Flags().IntVar(&f.parallel, "parallel", 1, "number of tests to run at the same time; replaces the number in the suite's file")
+	c.Flags().IntVar(&f.parallel, "parallel", 1, "number of tests to run at the same time; "+
+		"replaces the choice of the suite's file, such as that of redis to run as many as the processors allow")
 	return c
 }
 
@@ -310,6 +312,17 @@ func listRuns(env *Env, all []suites.Suite) error {
 	return nil
 }
 
+// parallelOf returns the value for suites.Options.Parallel, and how many runs can then be in progress.
+func (f *suiteFlags) parallelOf(s suites.Suite) (parallel, most int) {
+	switch {
+	case f.hasParallel || f.keep:
+		return f.parallel, f.parallel
+	case s.Parallel() == suites.AsManyAsFit:
+		return suites.AsManyAsFit, usage.ClustersMax
+	}
+	return s.Parallel(), s.Parallel()
+}
+
 // runSuite runs one suite and prints its outcome. draft gets the verdicts before the experiments begin.
 func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite, draft func(suites.Summary)) (m suites.Summary, err error) {
 	begun := time.Now()
@@ -331,10 +344,7 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite, draf
 	for _, note := range repeated {
 		fmt.Fprintln(env.Stderr, plain.Clean(note))
 	}
-	parallel := s.Parallel()
-	if f.hasParallel || f.keep {
-		parallel = f.parallel
-	}
+	parallel, most := f.parallelOf(s)
 	needs := env.checkNeeds(ctx, testsOf([]suites.Suite{s}))
 	if needs.noEngine != nil {
 		env.complain(needs.noEngine)
@@ -355,7 +365,7 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite, draf
 	m, err = j.Execute(ctx, suites.Options{
 		Parallel: parallel, FailFast: f.failFast,
 		Run: func(ctx context.Context, t faultline.Test) (faultline.Run, error) {
-			l, end := env.lab(view{runs: f.runs, quiet: true, others: parallel - 1}, harness.Note{})
+			l, end := env.lab(view{runs: f.runs, quiet: true, others: most - 1}, harness.Note{})
 			defer end()
 			if warn := l.Warn; warn != nil && f.deployment.given() {
 				l.Warn = func(text string) { warn(deployment.WithoutRemedies(text)) }

@@ -4,15 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"math"
-	"runtime"
 	"sync"
 	"time"
 
-	"github.com/shirou/gopsutil/v4/cpu"
 	"github.com/shirou/gopsutil/v4/mem"
 
 	"github.com/faultline-dev/faultline/cluster/usage"
+	"github.com/faultline-dev/faultline/internal/base/machineload"
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/hunt/schedules/operations"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
@@ -122,8 +120,8 @@ func (s *scheduleSearch) growLanes(ctx context.Context) (stop func()) {
 // mostLanes returns the limit of the lanes that the search adds by itself. first is the usage of the first lane's
 // servers. They may run in a virtual machine that is far smaller than this one.
 func mostLanes(first usage.Usage) int {
-	allowed := min(runtime.GOMAXPROCS(0), cmp.Or(first.MachineProcessors, math.MaxInt))
-	if watched, err := cpu.Counts(true); err == nil && watched <= allowed {
+	allowed, isAll := machineload.Usable(first.MachineProcessors)
+	if isAll {
 		return first.Fitting(lanesMax)
 	}
 	return first.Fitting(min(lanesMax, lanesPerProcessor*allowed))
@@ -166,15 +164,7 @@ func (s *scheduleSearch) requiredWork() (taken, waiting int) {
 
 // machineHasRoom takes the time watchFor.
 func machineHasRoom(ctx context.Context) bool {
-	busy, err := cpu.PercentWithContext(ctx, watchFor, true)
-	if err != nil {
-		_ = wait.Sleep(ctx, watchFor) // the caller looks at the context
-		return false
-	}
-	idle := 0.0
-	for _, percent := range busy {
-		idle += 1 - percent/100
-	}
+	idle := machineload.Idle(ctx, watchFor)
 	memory, err := mem.VirtualMemoryWithContext(ctx)
 	return err == nil && idle >= idleNeeded && memory.Available >= memoryNeeded
 }

@@ -33,7 +33,7 @@ func execute(t *testing.T, s suites.Suite) suites.Summary {
 	lab := all.Lab()
 	lab.Folder = t.TempDir()
 	seed := uint64(time.Now().Unix())
-	return suites.Sum(s, suites.Execute(t.Context(), s, suites.Options{Run: lab.Run, Seed: seed, Now: time.Now}))
+	return suites.Sum(s, suites.Execute(t.Context(), s, suites.Options{Run: lab.Run, Seed: seed, Parallel: s.Parallel(), Now: time.Now}))
 }
 
 func TestTheSuitesRejectUnsafeSettings(t *testing.T) {

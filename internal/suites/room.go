@@ -1,0 +1,262 @@
+package suites
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/faultline-dev/faultline/cluster/usage"
+	"github.com/faultline-dev/faultline/internal/base/machineload"
+	"github.com/faultline-dev/faultline/internal/run/runner"
+)
+
+// AsManyAsFit is a value of Options.Parallel. With it, a further run starts whenever the machine has idle processors.
+const AsManyAsFit = -1
+
+const (
+	// lookEvery is the length of one measurement of the idle processors.
+	lookEvery = 500 * time.Millisecond
+	// looksAveraged measurements outlast an election, in which a run needs almost no processor time.
+	looksAveraged = 8
+	// A run is expected to need baseNeed processors for its containers, and one more for each ratePerProcessor
+	// operations a second. That fits etcd. The measurements correct it for other systems and machines, by a factor
+	// of at most maxCorrection.
+	baseNeed         = 0.25
+	ratePerProcessor = 1000
+	maxCorrection    = 2
+	// fullSpeedNeed is that of a run without a limit on its rate: one processor for its clients, and one for its servers.
+	fullSpeedNeed = 2
+	// spare processors must stay idle. On a machine with two, tasks would otherwise wait for a processor so often that
+	// the runs count as overloaded.
+	spare = 0.3
+	// caution is added to spare whenever a run must be repeated alone. A repeat costs more time than a fuller machine saves.
+	caution = 0.2
+	// Servers that are expensive to start, such as JVMs, need that time again after each crash. A run has about one
+	// start of all its servers in startEvery, and further processors stay idle for it.
+	startEvery = 15 * time.Second
+)
+
+// A room decides when a further run may start beside those in progress.
+type room struct {
+	parallel int
+	idle     func(ctx context.Context, period time.Duration) float64
+	// left wakes the caller of enter when a run has ended.
+	left chan struct{}
+	// seated counts the runs in progress, and is also held until close is called. alone lets one run work after that.
+	seated sync.WaitGroup
+	alone  chan struct{}
+
+	mu    sync.Mutex
+	seats map[*seat]bool
+	// looks has the latest numbers of idle processors.
+	looks []float64
+	// used and expected add up, over all measurements, the processors that were busy and those that the runs should need.
+	used, expected float64
+	// The machine has these processors, and holds at most so many clusters. Both are 0 until the first cluster has
+	// started, which may have to build an image.
+	processors, most int
+	// start is the most processor time that the start of a cluster has taken.
+	start time.Duration
+	// repeats counts the runs that must be repeated alone.
+	repeats int
+}
+
+// A seat is the place of one run in a room.
+type seat struct {
+	room *room
+	// need is the result of needOf.
+	need float64
+	// isInTurn is set if no earlier run was waiting when this one started.
+	isInTurn bool
+	// isUp is set once the run's nodes serve. looks counts the measurements since then.
+	isUp  bool
+	looks int
+	// isCrowded is set if another run was in progress at the same time.
+	isCrowded bool
+	isAlone   bool
+}
+
+// newRoom returns a room, which the caller must close when no further run will enter.
+func newRoom(parallel int) *room {
+	r := &room{parallel: parallel, idle: machineload.Idle, seats: map[*seat]bool{}}
+	r.left, r.alone = make(chan struct{}, 1), make(chan struct{}, 1)
+	r.seated.Add(1)
+	return r
+}
+
+func (r *room) close() { r.seated.Done() }
+
+// needOf estimates how many processors a run of the case uses.
+func needOf(c Case) float64 {
+	if c.Test.Rate <= 0 {
+		return fullSpeedNeed
+	}
+	return min(fullSpeedNeed, baseNeed+c.Test.Rate/ratePerProcessor)
+}
+
+// enter waits until one of the waiting runs may start, and returns its index. needs has their results of needOf, in
+// the order of the suite. The seat is nil if ctx ends first. Only one task may call enter.
+func (r *room) enter(ctx context.Context, needs []float64) (int, *seat) {
+	for ctx.Err() == nil {
+		if i, s := r.admit(needs); s != nil {
+			return i, s
+		}
+		r.awaitChange(ctx)
+	}
+	return 0, nil
+}
+
+// admit gives a seat to the next run, or returns nil.
+func (r *room) admit(needs []float64) (int, *seat) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	i := r.next(needs)
+	if i < 0 {
+		return 0, nil
+	}
+	s := &seat{room: r, need: needs[i], isInTurn: i == 0}
+	for other := range r.seats {
+		other.isCrowded, s.isCrowded = true, true
+	}
+	r.seats[s] = true
+	r.seated.Add(1)
+	return i, s
+}
+
+// next returns the index of the run that may start now, or -1. If the first one does not fit, a lighter one may
+// overtake it. The first one then starts when the runs before it have ended, so that it cannot starve.
+func (r *room) next(needs []float64) int {
+	switch {
+	case len(r.seats) == 0, len(r.seats) < r.parallel:
+		return 0
+	case r.parallel != AsManyAsFit, len(r.seats) >= r.most:
+		return -1
+	}
+	free := r.free()
+	fits := func(need float64) bool { return r.corrected(need) <= free }
+	isInTurn := func(s *seat) bool { return s.isInTurn }
+	switch {
+	case fits(needs[0]):
+		return 0
+	case needs[0] == fullSpeedNeed: // it would overload those that have overtaken it
+		return -1
+	case !slices.ContainsFunc(slices.Collect(maps.Keys(r.seats)), isInTurn):
+		return 0
+	}
+	return slices.IndexFunc(needs, fits)
+}
+
+// free returns how many processors further runs may use. The measurements do not show the whole need of a run that has
+// just started. A run at full speed keeps its need, since it takes whatever is left.
+func (r *room) free() float64 {
+	reserve := spare + caution*float64(r.repeats) + r.start.Seconds()/startEvery.Seconds()
+	free := -reserve
+	for _, idle := range r.looks {
+		free += idle / looksAveraged
+	}
+	for s := range r.seats {
+		unmeasured := max(0, 1-float64(s.looks)/looksAveraged)
+		if s.need == fullSpeedNeed {
+			unmeasured = 1
+		}
+		free -= r.corrected(s.need) * unmeasured
+	}
+	return free
+}
+
+// corrected returns what a run will really need, if it is like the earlier ones.
+func (r *room) corrected(need float64) float64 {
+	if need == fullSpeedNeed || r.expected == 0 {
+		return need
+	}
+	return need * min(maxCorrection, max(1.0/maxCorrection, r.used/r.expected))
+}
+
+// awaitChange waits for the next measurement or, if the number of runs is fixed, for the end of a run.
+func (r *room) awaitChange(ctx context.Context) {
+	if r.parallel == AsManyAsFit {
+		r.note(r.idle(ctx, lookEvery))
+		return
+	}
+	select {
+	case <-r.left:
+	case <-ctx.Done():
+	}
+}
+
+// note adds a measurement of the idle processors.
+func (r *room) note(idle float64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.looks = append(r.looks, idle)
+	r.looks = r.looks[max(0, len(r.looks)-looksAveraged):]
+	expected, hasFullSpeed := 0.0, false
+	for s := range r.seats {
+		if s.isUp {
+			s.looks++
+		}
+		expected += s.need
+		hasFullSpeed = hasFullSpeed || s.need == fullSpeedNeed
+	}
+	if r.processors > 0 && !hasFullSpeed {
+		r.used += float64(r.processors) - idle
+		r.expected += expected
+	}
+}
+
+// metered returns a context in which the run tells the room that its nodes serve, and what they cost.
+func (s *seat) metered(ctx context.Context) context.Context {
+	if s.room.parallel != AsManyAsFit {
+		return ctx
+	}
+	return runner.WithMeter(ctx, s.noteStart)
+}
+
+func (s *seat) noteStart(cost usage.Usage) {
+	most := cost.Clusters()
+	processors, isAll := machineload.Usable(cost.MachineProcessors)
+	if !isAll { // the idle processors may be out of reach
+		most = min(most, processors)
+	}
+	s.room.mu.Lock()
+	defer s.room.mu.Unlock()
+	s.isUp, s.room.processors, s.room.most = true, processors, most
+	s.room.start = max(s.room.start, cost.Processor)
+}
+
+// mayBeDisturbed reports whether the room itself has put other runs beside this one. With a fixed number of runs at a
+// time, the user has done that.
+func (s *seat) mayBeDisturbed() bool {
+	s.room.mu.Lock()
+	defer s.room.mu.Unlock()
+	return s.room.parallel == AsManyAsFit && s.isCrowded && !s.isAlone
+}
+
+// beAlone waits until all other runs have ended, or wait to be alone too. None of those then works until leave is called.
+func (s *seat) beAlone() {
+	s.room.mu.Lock()
+	s.room.repeats++
+	s.room.mu.Unlock()
+	s.leave()
+	s.room.seated.Wait()
+	s.room.alone <- struct{}{}
+	s.isAlone = true
+}
+
+func (s *seat) leave() {
+	r := s.room
+	if s.isAlone {
+		<-r.alone
+		return
+	}
+	r.mu.Lock()
+	delete(r.seats, s)
+	r.mu.Unlock()
+	r.seated.Done()
+	select {
+	case r.left <- struct{}{}:
+	default:
+	}
+}
