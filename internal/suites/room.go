@@ -31,7 +31,7 @@ const (
 	// spare processors must stay idle. On a machine with two, tasks would otherwise wait for a processor so often that
 	// the runs count as overloaded.
 	spare = 0.3
-	// caution is added to spare whenever a run must be repeated alone. A repeat costs more time than a fuller machine saves.
+	// caution is added to spare once a run must be repeated alone. More would let no two runs share two processors.
 	caution = 0.2
 	// Servers that are expensive to start, such as JVMs, need that time again after each crash. A run has about one
 	// start of all its servers in startEvery, and further processors stay idle for it.
@@ -151,7 +151,7 @@ func (r *room) next(needs []float64) int {
 // free returns how many processors further runs may use. The measurements do not show the whole need of a run that has
 // just started. A run at full speed keeps its need, since it takes whatever is left.
 func (r *room) free() float64 {
-	reserve := spare + caution*float64(r.repeats) + r.start.Seconds()/startEvery.Seconds()
+	reserve := spare + caution*float64(min(r.repeats, 1)) + r.start.Seconds()/startEvery.Seconds()
 	free := -reserve
 	for _, idle := range r.looks {
 		free += idle / looksAveraged
