@@ -21,27 +21,25 @@ const (
 	// looksAveraged measurements outlast an election, in which a run needs almost no processor time.
 	looksAveraged = 8
 	// A run is expected to need baseNeed processors for its containers, and one more for each ratePerProcessor
-	// operations a second. That fits etcd. The measurements correct it for other systems and machines, by a factor
-	// of at most maxCorrection.
+	// operations a second. That fits etcd. The estimate counts only until the run has been measured.
 	baseNeed         = 0.25
 	ratePerProcessor = 1000
-	maxCorrection    = 2
 	// fullSpeedNeed is that of a run without a limit on its rate: one processor for its clients, and one for its servers.
 	fullSpeedNeed = 2
 	// spare processors must stay idle. On a machine with two, tasks would otherwise wait for a processor so often that
 	// the runs count as overloaded.
 	spare = 0.3
-	// caution is added to spare once a run must be repeated alone. More would let no two runs share two processors.
-	caution = 0.2
-	// Servers that are expensive to start, such as JVMs, need that time again after each crash. A run has about one
-	// start of all its servers in startEvery, and further processors stay idle for it.
-	startEvery = 15 * time.Second
+	// Runs use the processors in bursts, which idle time does not show. If a run by itself makes tasks wait for more than
+	// maxWaitingAlone of the time, two together would make them wait for about 80 %, which counts as an overload.
+	maxWaitingAlone = 0.5
+	// looksAloneAveraged measurements span a minute, and so the starts and faults of several runs.
+	looksAloneAveraged = 120
 )
 
 // A room decides when a further run may start beside those in progress.
 type room struct {
 	parallel int
-	idle     func(ctx context.Context, period time.Duration) float64
+	look     func(context.Context) load
 	// left wakes the caller of enter when a run has ended.
 	left chan struct{}
 	// seated counts the runs in progress, and is also held until close is called. alone lets one run work after that.
@@ -52,15 +50,23 @@ type room struct {
 	seats map[*seat]bool
 	// looks has the latest numbers of idle processors.
 	looks []float64
-	// used and expected add up, over all measurements, the processors that were busy and those that the runs should need.
-	used, expected float64
-	// The machine has these processors, and holds at most so many clusters. Both are 0 until the first cluster has
-	// started, which may have to build an image.
-	processors, most int
-	// start is the most processor time that the start of a cluster has taken.
-	start time.Duration
-	// repeats counts the runs that must be repeated alone.
-	repeats int
+	// waitingAlone has the latest shares of waiting from times with a single run, whose rate was limited.
+	waitingAlone []float64
+	// most is how many clusters the machine holds. It is 0 until the first cluster has started, which may have to
+	// build an image.
+	most int
+}
+
+// A load is one measurement of the machine.
+type load struct {
+	// idle is a number of processors, and waiting the share of the time in which some task waited for a processor.
+	idle, waiting float64
+}
+
+func measureLoad(ctx context.Context) load {
+	waiting := machineload.Waiting()
+	idle := machineload.Idle(ctx, lookEvery)
+	return load{idle: idle, waiting: waiting()}
 }
 
 // A seat is the place of one run in a room.
@@ -80,7 +86,7 @@ type seat struct {
 
 // newRoom returns a room, which the caller must close when no further run will enter.
 func newRoom(parallel int) *room {
-	r := &room{parallel: parallel, idle: machineload.Idle, seats: map[*seat]bool{}}
+	r := &room{parallel: parallel, look: measureLoad, seats: map[*seat]bool{}}
 	r.left, r.alone = make(chan struct{}, 1), make(chan struct{}, 1)
 	r.seated.Add(1)
 	return r
@@ -131,11 +137,11 @@ func (r *room) next(needs []float64) int {
 	switch {
 	case len(r.seats) == 0, len(r.seats) < r.parallel:
 		return 0
-	case r.parallel != AsManyAsFit, len(r.seats) >= r.most:
+	case r.parallel != AsManyAsFit, len(r.seats) >= r.most, r.isFilledByOneRun():
 		return -1
 	}
 	free := r.free()
-	fits := func(need float64) bool { return r.corrected(need) <= free }
+	fits := func(need float64) bool { return need <= free }
 	isInTurn := func(s *seat) bool { return s.isInTurn }
 	switch {
 	case fits(needs[0]):
@@ -148,11 +154,19 @@ func (r *room) next(needs []float64) int {
 	return slices.IndexFunc(needs, fits)
 }
 
+// isFilledByOneRun reports whether the machine is so slow or busy that a second run would overload it.
+func (r *room) isFilledByOneRun() bool {
+	var sum float64
+	for _, share := range r.waitingAlone {
+		sum += share
+	}
+	return sum > maxWaitingAlone*float64(len(r.waitingAlone))
+}
+
 // free returns how many processors further runs may use. The measurements do not show the whole need of a run that has
 // just started. A run at full speed keeps its need, since it takes whatever is left.
 func (r *room) free() float64 {
-	reserve := spare + caution*float64(min(r.repeats, 1)) + r.start.Seconds()/startEvery.Seconds()
-	free := -reserve
+	free := -spare
 	for _, idle := range r.looks {
 		free += idle / looksAveraged
 	}
@@ -161,23 +175,15 @@ func (r *room) free() float64 {
 		if s.need == fullSpeedNeed {
 			unmeasured = 1
 		}
-		free -= r.corrected(s.need) * unmeasured
+		free -= s.need * unmeasured
 	}
 	return free
-}
-
-// corrected returns what a run will really need, if it is like the earlier ones.
-func (r *room) corrected(need float64) float64 {
-	if need == fullSpeedNeed || r.expected == 0 {
-		return need
-	}
-	return need * min(maxCorrection, max(1.0/maxCorrection, r.used/r.expected))
 }
 
 // awaitChange waits for the next measurement or, if the number of runs is fixed, for the end of a run.
 func (r *room) awaitChange(ctx context.Context) {
 	if r.parallel == AsManyAsFit {
-		r.note(r.idle(ctx, lookEvery))
+		r.note(r.look(ctx))
 		return
 	}
 	select {
@@ -186,25 +192,22 @@ func (r *room) awaitChange(ctx context.Context) {
 	}
 }
 
-// note adds a measurement of the idle processors.
-func (r *room) note(idle float64) {
+// note adds a measurement.
+func (r *room) note(l load) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.looks = append(r.looks, idle)
-	r.looks = r.looks[max(0, len(r.looks)-looksAveraged):]
-	expected, hasFullSpeed := 0.0, false
+	r.looks = latest(append(r.looks, l.idle), looksAveraged)
 	for s := range r.seats {
 		if s.isUp {
 			s.looks++
 		}
-		expected += s.need
-		hasFullSpeed = hasFullSpeed || s.need == fullSpeedNeed
-	}
-	if r.processors > 0 && !hasFullSpeed {
-		r.used += float64(r.processors) - idle
-		r.expected += expected
+		if len(r.seats) == 1 && s.need != fullSpeedNeed {
+			r.waitingAlone = latest(append(r.waitingAlone, l.waiting), looksAloneAveraged)
+		}
 	}
 }
+
+func latest(values []float64, n int) []float64 { return values[max(0, len(values)-n):] }
 
 // metered returns a context in which the run tells the room that its nodes serve, and what they cost.
 func (s *seat) metered(ctx context.Context) context.Context {
@@ -222,8 +225,7 @@ func (s *seat) noteStart(cost usage.Usage) {
 	}
 	s.room.mu.Lock()
 	defer s.room.mu.Unlock()
-	s.isUp, s.room.processors, s.room.most = true, processors, most
-	s.room.start = max(s.room.start, cost.Processor)
+	s.isUp, s.room.most = true, most
 }
 
 // mayBeDisturbed reports whether the room itself has put other runs beside this one. With a fixed number of runs at a
@@ -236,9 +238,6 @@ func (s *seat) mayBeDisturbed() bool {
 
 // beAlone waits until all other runs have ended, or wait to be alone too. None of those then works until leave is called.
 func (s *seat) beAlone() {
-	s.room.mu.Lock()
-	s.room.repeats++
-	s.room.mu.Unlock()
 	s.leave()
 	s.room.seated.Wait()
 	s.room.alone <- struct{}{}

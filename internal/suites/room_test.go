@@ -20,6 +20,8 @@ import (
 // A machine performs runs that last for their time, and notes with which others each of them has begun.
 type machine struct {
 	idle float64
+	// waiting has the share of waiting while a run, which is known by its number of keys, is the oldest in progress.
+	waiting map[int]float64
 	// results returns those of a run, which is known by its number of keys.
 	results func(id int, isAlone bool) rundir.Results
 
@@ -47,6 +49,16 @@ func (m *machine) run(ctx context.Context, test faultline.Test) (faultline.Run, 
 	return faultline.Run{Results: results}, nil
 }
 
+func (m *machine) look(context.Context) load {
+	time.Sleep(lookEvery)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.running) == 0 {
+		return load{idle: m.idle}
+	}
+	return load{idle: m.idle, waiting: m.waiting[m.running[0]]}
+}
+
 // execute performs cases such as "rate: 600, time: 20s", and numbers them from 1.
 func (m *machine) execute(t *testing.T, failFast bool, cases ...string) (outcomes []Outcome) {
 	t.Helper()
@@ -58,10 +70,7 @@ func (m *machine) execute(t *testing.T, failFast bool, cases ...string) (outcome
 	synctest.Test(t, func(t *testing.T) {
 		r := newRoom(s.Parallel())
 		r.most = usage.ClustersMax
-		r.idle = func(_ context.Context, period time.Duration) float64 {
-			time.Sleep(period)
-			return m.idle
-		}
+		r.look = m.look
 		outcomes = executeIn(t.Context(), r, s, Options{Run: m.run, Now: time.Now, FailFast: failFast})
 	})
 	return outcomes
@@ -139,22 +148,39 @@ func TestMeasurementsReplaceTheEstimates(t *testing.T) {
 		t.Fatal("a run has started while the first one may be building its image")
 	}
 	first.noteStart(usage.Usage{})
-	r.processors = 2
 	for range looksAveraged {
-		r.note(1.4)
+		r.note(load{idle: 1.4})
 	}
-	if free, need := r.free(), r.corrected(1); math.Abs(free-(1.4-spare)) > 1e-9 || math.Abs(need-0.6) > 1e-9 {
-		t.Errorf("%v processors are free, and a further run needs %v", free, need)
+	if free := r.free(); math.Abs(free-(1.4-spare)) > 1e-9 {
+		t.Errorf("%v processors are free", free)
 	}
 }
 
-func TestFewerRunsStartAfterAnOverload(t *testing.T) {
+func TestNoRunJoinsOneThatMakesTasksWait(t *testing.T) {
 	t.Parallel()
-	m := &machine{idle: 1.1, results: func(id int, isAlone bool) rundir.Results {
-		return rundir.Results{Verdict: checker.Valid, Load: &rundir.Load{Overloaded: id == 2 && !isAlone}}
-	}}
-	m.execute(t, false, "rate: 100, time: 60s", "rate: 100, time: 10s", "rate: 100, time: 10s")
-	if got, want := strings.Join(m.starts, ", "), "1, 2 [1], 3, 2"; got != want {
-		t.Errorf("the runs began as %q, want %q", got, want)
+	const light = "rate: 100, time: 60s"
+	for name, c := range map[string]struct {
+		waiting map[int]float64
+		want    string
+	}{
+		"a slow machine":                   {map[int]float64{1: 0.6, 2: 0.6, 3: 0.6}, "1, 2, 3"},
+		"a fast machine":                   {map[int]float64{1: 0.4, 2: 0.4, 3: 0.4}, "1, 2 [1], 3 [1 2]"},
+		"the load ends with the first run": {map[int]float64{1: 1}, "1, 2, 3 [2]"},
+	} {
+		m := &machine{idle: 1.5, waiting: c.waiting}
+		m.execute(t, false, light, light, light)
+		if got := strings.Join(m.starts, ", "); got != c.want {
+			t.Errorf("%s: the runs began as %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestARunAtFullSpeedDoesNotShowThatTheMachineIsSlow(t *testing.T) {
+	t.Parallel()
+	r := newRoom(AsManyAsFit)
+	r.admit([]float64{fullSpeedNeed})
+	r.note(load{waiting: 1})
+	if r.isFilledByOneRun() {
+		t.Error("later runs would have to work alone")
 	}
 }

@@ -46,9 +46,14 @@ func Measure(rateLimited bool) (end func() Delays) {
 	return machine{waited: func() time.Duration { return waited(pressureFile) }, after: time.After}.measure(rateLimited)
 }
 
+// Waiting returns a function that returns the share of the time since this call in which tasks have waited for a processor.
+func Waiting() func() float64 {
+	return machine{waited: func() time.Duration { return waited(pressureFile) }}.waitingShare()
+}
+
 // Busy returns a function that reports whether tasks have nearly always waited for a processor since this call.
 func Busy() func() bool {
-	waiting := machine{waited: func() time.Duration { return waited(pressureFile) }}.waitingShare()
+	waiting := Waiting()
 	return func() bool { return waiting() >= maxWaiting }
 }
 
