@@ -113,10 +113,12 @@ func (u user) dryRun(fields string) {
 	u.run(0, "suite --dry-run dry-run.yml")
 }
 
-// With local reads, both programs must show a stale read.
+// With local reads, both programs must show a stale read. A write to the node that is cut off blocks its client until
+// the timeout, so that must be much shorter than the partition.
 func TestReleasedPythonExamples(t *testing.T) {
 	scope.Slow(t)
-	const partitioned = " --on local --opt reads=local --nemesis partition:one --nodes 3 --rate 100 --time 6s --seed 1"
+	const partitioned = " --on local --opt reads=local --opt timeout=500ms --nemesis partition:one --nodes 3" +
+		" --concurrency 6 --rate 100 --time 10s --seed 1"
 	forEachExamples(t, func(u user) {
 		if _, err := exec.LookPath("python3"); err != nil {
 			u.Skip(err)
