@@ -129,7 +129,7 @@ integration = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run '^TestIntegrati
 	$$(grep -rl '^func TestIntegration' --include='*_test.go' $(LEFT_OUT:%=--exclude-dir=%) $(2) | xargs -n1 dirname | sort -u)
 
 integration: build ## run the tests that use real processes and containers; FAULTLINE_REQUIRE_DOCKER=1 makes missing Docker an error
-	$(MAKE) -j1 integration-systems integration-command integration-searches integration-containers integration-alone
+	$(MAKE) -j1 integration-systems integration-command integration-searches integration-internal integration-containers integration-alone
 
 # These tests run alone. They measure times, rename faultline's image, or look for what ended runs have left.
 # Any other run would remove that when it starts.
@@ -138,7 +138,7 @@ RENAMING  := Images|OwnImageIsVerified
 LEFTOVERS := HarnessThatIsKilled|KilledHarness|KilledAtAnyMoment|UpThatIsCancelled|DoctorCleans
 ALONE     := ^TestIntegration($(TIMED)|$(RENAMING)|$(LEFTOVERS))$$
 
-.PHONY: integration-systems integration-command integration-searches integration-containers integration-alone
+.PHONY: integration-systems integration-command integration-searches integration-internal integration-containers integration-alone
 integration-systems: build
 	$(call integration,2,./clients ./internal/env/existing ./faultlinetc)
 
@@ -146,7 +146,10 @@ integration-command: build
 	$(call integration,1,./cmd,-skip '$(ALONE)')
 
 integration-searches: build
-	$(call integration,1,./internal --exclude-dir=existing,-skip '$(ALONE)')
+	$(call integration,1,./internal/hunt,-skip '$(ALONE)')
+
+integration-internal: build
+	$(call integration,1,./internal --exclude-dir=existing --exclude-dir=hunt,-skip '$(ALONE)')
 
 integration-containers: build
 	$(call integration,2,./docker,-skip '$(ALONE)')
@@ -161,7 +164,7 @@ local-faults: ## measure each fault on real processes from outside; needs an idl
 SUITES ?= smoke zookeeper redis etcd raft
 suites: build ## run the suites in SUITES and the suite ci, and check each of their runs again
 	@dir=$$(mktemp -d); echo "folder for junit.xml, summary.md and (on failure) the runs: $$dir"; code=0; \
-	timeout 30m bin/faultline suite $(SUITES) --runs "$$dir/runs" --junit "$$dir/junit.xml" --markdown "$$dir/summary.md" || code=$$?; \
+	timeout 45m bin/faultline suite $(SUITES) --runs "$$dir/runs" --junit "$$dir/junit.xml" --markdown "$$dir/summary.md" || code=$$?; \
 	timeout 20m bin/faultline suite ci --runs "$$dir/runs" || code=$$?; \
 	for r in "$$dir"/runs/*/results.json; do again=$$(bin/faultline check "$${r%/*}" | head -n 1 | cut -f 2); \
 		grep -q "^  \"verdict\": \"$$again\"" "$$r" || { echo "$$r: checking the run again gave a different verdict: $$again"; code=1; }; done; \
@@ -370,7 +373,7 @@ ci-background:
 # These servers are slow to build or to start, so only `make nightly` tests their clients.
 SLOW_SERVERS := cassandra kafka mariadb nats postgres valkey
 ci-systems:
-	$(MAKE) -o build -j1 quick-cases integration-systems examples-lint LEFT_OUT='$(SLOW_SERVERS)'
+	$(MAKE) -o build -j1 quick-cases integration-systems examples-lint integration-internal LEFT_OUT='$(SLOW_SERVERS)'
 
 ci-command:
 	$(MAKE) -o build -j1 integration-command integration-containers

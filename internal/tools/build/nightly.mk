@@ -2,7 +2,7 @@
 
 # The workflow gives each of these groups a machine of its own.
 NIGHTLY_code       := platforms newest-libraries workflows sim-explore mutants fuzz-briefly dist-test
-NIGHTLY_programs   := integration-searches race-requests race-rounds
+NIGHTLY_programs   := integration-searches integration-internal race-requests race-rounds
 NIGHTLY_command    := integration-command examples-run examples-jepsen examples-testcontainers
 NIGHTLY_systems    := slow-servers several-workloads integration-long dockerfiles readme-runs conformance-one suites controls
 NIGHTLY_bugs       := track-record-check suite-bugs story-bugs suite-rejections lock-mutants generated-stores
