@@ -88,6 +88,17 @@ runs:
     nemesis: none
     time: 4s
     opts: {mode: single, check-replies: true, renew-keys: true, cache:ttl: 200ms, cache:ops-per-key: 30, lock:level: promised}
+  # At this speed, a read often comes before the server's own search for expired keys.
+  - name: cached reads race with writes and with expiry
+    tests: {tracking: []}
+    workload: watch
+    nodes: 1
+    concurrency: 6
+    keys: 4
+    rate: 0
+    nemesis: none
+    time: 3s
+    opts: {mode: single}
   - name: a power cut loses no confirmed write
     tests: {durability: []}
     workload: durability

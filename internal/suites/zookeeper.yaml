@@ -203,6 +203,13 @@ runs:
         - {away: [follower1], for: 200ms}
         - {for: 100ms, interrupt: {when: {node: absent1, message: 5, port: 2888}}}
         - {for: 100ms, interrupt: {fault: "disk:lose-unsynced", when: {node: follower2, before: sync, path: "log.*"}}}
+        - {for: 500ms}
+        # From here on, no restart repairs what a broken catch-up has left in memory.
+        - &lag {away: [follower1], for: 200ms}
+        - {for: 100ms, interrupt: {when: {node: absent1, message: 4, half: true, port: 2888}}}
+        - {for: 300ms}
+        - *lag
+        - {for: 100ms, interrupt: {when: {node: absent1, message: 5, port: 2888}}}
         - {for: 1s}
   - name: registers are sequentially consistent
     tests: {registers: [election, partition], watches: [election, partition]}
