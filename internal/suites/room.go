@@ -32,7 +32,7 @@ const (
 	// Runs use the processors in bursts, which idle time does not show. If a run by itself makes tasks wait for more than
 	// maxWaitingAlone of the time, two together would make them wait for about 80 %, which counts as an overload.
 	maxWaitingAlone = 0.5
-	// looksAloneAveraged measurements span a minute, and so the starts and faults of several runs.
+	// looksAloneAveraged measurements span a minute, and so the faults of several runs.
 	looksAloneAveraged = 120
 )
 
@@ -50,7 +50,7 @@ type room struct {
 	seats map[*seat]bool
 	// looks has the latest numbers of idle processors.
 	looks []float64
-	// waitingAlone has the latest shares of waiting from times with a single run, whose rate was limited.
+	// waitingAlone has the latest shares of waiting from times with a single run, whose nodes served at a limited rate.
 	waitingAlone []float64
 	// most is how many clusters the machine holds. It is 0 until the first cluster has started, which may have to
 	// build an image.
@@ -198,9 +198,10 @@ func (r *room) note(l load) {
 	defer r.mu.Unlock()
 	r.looks = latest(append(r.looks, l.idle), looksAveraged)
 	for s := range r.seats {
-		if s.isUp {
-			s.looks++
+		if !s.isUp { // the start of a cluster mostly waits, and would hide the load of its clients
+			continue
 		}
+		s.looks++
 		if len(r.seats) == 1 && s.need != fullSpeedNeed {
 			r.waitingAlone = latest(append(r.waitingAlone, l.waiting), looksAloneAveraged)
 		}

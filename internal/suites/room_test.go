@@ -20,8 +20,6 @@ import (
 // A machine performs runs that last for their time, and notes with which others each of them has begun.
 type machine struct {
 	idle float64
-	// waiting has the share of waiting while a run, which is known by its number of keys, is the oldest in progress.
-	waiting map[int]float64
 	// results returns those of a run, which is known by its number of keys.
 	results func(id int, isAlone bool) rundir.Results
 
@@ -51,12 +49,7 @@ func (m *machine) run(ctx context.Context, test faultline.Test) (faultline.Run, 
 
 func (m *machine) look(context.Context) load {
 	time.Sleep(lookEvery)
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if len(m.running) == 0 {
-		return load{idle: m.idle}
-	}
-	return load{idle: m.idle, waiting: m.waiting[m.running[0]]}
+	return load{idle: m.idle}
 }
 
 // execute performs cases such as "rate: 600, time: 20s", and numbers them from 1.
@@ -158,19 +151,31 @@ func TestMeasurementsReplaceTheEstimates(t *testing.T) {
 
 func TestNoRunJoinsOneThatMakesTasksWait(t *testing.T) {
 	t.Parallel()
-	const light = "rate: 100, time: 60s"
 	for name, c := range map[string]struct {
-		waiting map[int]float64
-		want    string
+		inStart, atWork, later float64
+		joins                  bool
 	}{
-		"a slow machine":                   {map[int]float64{1: 0.6, 2: 0.6, 3: 0.6}, "1, 2, 3"},
-		"a fast machine":                   {map[int]float64{1: 0.4, 2: 0.4, 3: 0.4}, "1, 2 [1], 3 [1 2]"},
-		"the load ends with the first run": {map[int]float64{1: 1}, "1, 2, 3 [2]"},
+		"a fast machine":             {0.4, 0.4, 0.4, true},
+		"a slow machine":             {0.6, 0.6, 0.6, false},
+		"a quiet start":              {0, 0.6, 0.6, false},
+		"a load that has since gone": {1, 1, 0.4, true},
 	} {
-		m := &machine{idle: 1.5, waiting: c.waiting}
-		m.execute(t, false, light, light, light)
-		if got := strings.Join(m.starts, ", "); got != c.want {
-			t.Errorf("%s: the runs began as %q, want %q", name, got, c.want)
+		r := newRoom(AsManyAsFit)
+		lookForAMinute := func(waiting float64) {
+			for range looksAloneAveraged {
+				r.note(load{idle: 1.5, waiting: waiting})
+			}
+		}
+		_, first := r.admit([]float64{baseNeed})
+		lookForAMinute(c.inStart)
+		first.noteStart(usage.Usage{})
+		r.most = usage.ClustersMax
+		r.note(load{idle: 1.5, waiting: c.atWork})
+		if c.later != c.atWork {
+			lookForAMinute(c.later)
+		}
+		if _, second := r.admit([]float64{baseNeed}); (second != nil) != c.joins {
+			t.Errorf("%s: a second run has started: %v", name, second != nil)
 		}
 	}
 }
@@ -178,7 +183,8 @@ func TestNoRunJoinsOneThatMakesTasksWait(t *testing.T) {
 func TestARunAtFullSpeedDoesNotShowThatTheMachineIsSlow(t *testing.T) {
 	t.Parallel()
 	r := newRoom(AsManyAsFit)
-	r.admit([]float64{fullSpeedNeed})
+	_, first := r.admit([]float64{fullSpeedNeed})
+	first.noteStart(usage.Usage{})
 	r.note(load{waiting: 1})
 	if r.isFilledByOneRun() {
 		t.Error("later runs would have to work alone")
