@@ -29,11 +29,6 @@ const (
 	// spare processors must stay idle. On a machine with two, tasks would otherwise wait for a processor so often that
 	// the runs count as overloaded.
 	spare = 0.3
-	// Runs use the processors in bursts, which idle time does not show. If a run by itself makes tasks wait for more than
-	// maxWaitingAlone of the time, two together would make them wait for about 80 %, which counts as an overload.
-	maxWaitingAlone = 0.5
-	// looksAloneAveraged measurements span a minute, and so the faults of several runs.
-	looksAloneAveraged = 120
 )
 
 // A room decides when a further run may start beside those in progress.
@@ -49,9 +44,8 @@ type room struct {
 	mu    sync.Mutex
 	seats map[*seat]bool
 	// looks has the latest numbers of idle processors.
-	looks []float64
-	// waitingAlone has the latest shares of waiting from times with a single run, whose nodes served at a limited rate.
-	waitingAlone []float64
+	looks    []float64
+	crowding crowding
 	// most is how many clusters the machine holds. It is 0 until the first cluster has started, which may have to
 	// build an image.
 	most int
@@ -132,35 +126,37 @@ func (r *room) admit(needs []float64) (int, *seat) {
 }
 
 // next returns the index of the run that may start now, or -1. If the first one does not fit, a lighter one may
-// overtake it. The first one then starts when the runs before it have ended, so that it cannot starve.
+// overtake it. That ends with the runs before the first one, so that it cannot starve.
 func (r *room) next(needs []float64) int {
 	switch {
 	case len(r.seats) == 0, len(r.seats) < r.parallel:
 		return 0
-	case r.parallel != AsManyAsFit, len(r.seats) >= r.most, r.isFilledByOneRun():
+	case r.parallel != AsManyAsFit, len(r.seats) >= r.most:
 		return -1
 	}
-	free := r.free()
-	fits := func(need float64) bool { return need <= free }
+	free, seated := r.free(), r.seatedNeed()
+	isCalm := func(need float64) bool { return r.crowding.waitingAt(seated+need) <= maxWaiting }
+	fits := func(need float64) bool { return need <= free && isCalm(need) }
 	isInTurn := func(s *seat) bool { return s.isInTurn }
 	switch {
 	case fits(needs[0]):
 		return 0
 	case needs[0] == fullSpeedNeed: // it would overload those that have overtaken it
 		return -1
-	case !slices.ContainsFunc(slices.Collect(maps.Keys(r.seats)), isInTurn):
+	case slices.ContainsFunc(slices.Collect(maps.Keys(r.seats)), isInTurn):
+		return slices.IndexFunc(needs, fits)
+	case isCalm(needs[0]):
 		return 0
 	}
-	return slices.IndexFunc(needs, fits)
+	return -1
 }
 
-// isFilledByOneRun reports whether the machine is so slow or busy that a second run would overload it.
-func (r *room) isFilledByOneRun() bool {
-	var sum float64
-	for _, share := range r.waitingAlone {
-		sum += share
+// seatedNeed adds up the needs of the runs in progress.
+func (r *room) seatedNeed() (need float64) {
+	for s := range r.seats {
+		need += s.need
 	}
-	return sum > maxWaitingAlone*float64(len(r.waitingAlone))
+	return need
 }
 
 // free returns how many processors further runs may use. The measurements do not show the whole need of a run that has
@@ -197,14 +193,17 @@ func (r *room) note(l load) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.looks = latest(append(r.looks, l.idle), looksAveraged)
+	isAnyUp, hasFullSpeed := false, false
 	for s := range r.seats {
-		if !s.isUp { // the start of a cluster mostly waits, and would hide the load of its clients
-			continue
+		if s.isUp {
+			s.looks++
+			isAnyUp = true
 		}
-		s.looks++
-		if len(r.seats) == 1 && s.need != fullSpeedNeed {
-			r.waitingAlone = latest(append(r.waitingAlone, l.waiting), looksAloneAveraged)
-		}
+		hasFullSpeed = hasFullSpeed || s.need == fullSpeedNeed
+	}
+	// The start of a cluster mostly waits, and a run at full speed fills any machine. Neither says what a run costs.
+	if isAnyUp && !hasFullSpeed {
+		r.crowding.note(r.seatedNeed(), l.waiting)
 	}
 }
 

@@ -149,44 +149,68 @@ func TestMeasurementsReplaceTheEstimates(t *testing.T) {
 	}
 }
 
-func TestNoRunJoinsOneThatMakesTasksWait(t *testing.T) {
+// seated returns a room on a machine with many idle processors, in which runs with these needs are starting.
+func seated(needs ...float64) (r *room, seats []*seat) {
+	r = newRoom(len(needs))
+	for _, need := range needs {
+		_, s := r.admit([]float64{need})
+		seats = append(seats, s)
+	}
+	r.parallel, r.most = AsManyAsFit, usage.ClustersMax
+	return r, seats
+}
+
+func lookForAMinute(r *room, waiting float64) {
+	for range crowdingLooks {
+		r.note(load{idle: 8, waiting: waiting})
+	}
+}
+
+func TestNoRunStartsThatWouldMakeTasksWait(t *testing.T) {
 	t.Parallel()
+	const heavy, light = 0.9, 0.3
 	for name, c := range map[string]struct {
-		inStart, atWork, later float64
-		joins                  bool
+		running []float64
+		waiting float64
+		want    int // of a heavy and a light run
 	}{
-		"a fast machine":             {0.4, 0.4, 0.4, true},
-		"a slow machine":             {0.6, 0.6, 0.6, false},
-		"a quiet start":              {0, 0.6, 0.6, false},
-		"a load that has since gone": {1, 1, 0.4, true},
+		"a fast machine":           {[]float64{heavy}, 0.4, 0},
+		"room for a light run":     {[]float64{heavy}, 0.55, 1},
+		"a slow machine":           {[]float64{heavy}, 0.65, -1},
+		"two runs that fill it":    {[]float64{heavy, light}, 0.65, -1},
+		"a light run is expensive": {[]float64{light}, 0.4, 1},
 	} {
-		r := newRoom(AsManyAsFit)
-		lookForAMinute := func(waiting float64) {
-			for range looksAloneAveraged {
-				r.note(load{idle: 1.5, waiting: waiting})
-			}
-		}
-		_, first := r.admit([]float64{baseNeed})
-		lookForAMinute(c.inStart)
-		first.noteStart(usage.Usage{})
-		r.most = usage.ClustersMax
-		r.note(load{idle: 1.5, waiting: c.atWork})
-		if c.later != c.atWork {
-			lookForAMinute(c.later)
-		}
-		if _, second := r.admit([]float64{baseNeed}); (second != nil) != c.joins {
-			t.Errorf("%s: a second run has started: %v", name, second != nil)
+		r, seats := seated(c.running...)
+		seats[0].isUp = true
+		lookForAMinute(r, 1) // this load is forgotten
+		lookForAMinute(r, c.waiting)
+		if got := r.next([]float64{heavy, light}); got != c.want {
+			t.Errorf("%s: the next run is %d, want %d", name, got, c.want)
 		}
 	}
 }
 
-func TestARunAtFullSpeedDoesNotShowThatTheMachineIsSlow(t *testing.T) {
+func TestARunWaitsForThoseThatOvertookItOnlyOnASlowMachine(t *testing.T) {
 	t.Parallel()
-	r := newRoom(AsManyAsFit)
-	_, first := r.admit([]float64{fullSpeedNeed})
-	first.noteStart(usage.Usage{})
-	r.note(load{waiting: 1})
-	if r.isFilledByOneRun() {
-		t.Error("later runs would have to work alone")
+	for waiting, want := range map[float64]int{0.1: 0, 0.4: -1} {
+		r, seats := seated(0.3)
+		seats[0].isUp, seats[0].isInTurn = true, false
+		lookForAMinute(r, waiting)
+		if got := r.next([]float64{0.9, 0.3}); got != want {
+			t.Errorf("with %v of waiting, the next run is %d, want %d", waiting, got, want)
+		}
+	}
+}
+
+func TestStartsAndRunsAtFullSpeedPredictNoWaiting(t *testing.T) {
+	t.Parallel()
+	starting, _ := seated(baseNeed)
+	racing, seats := seated(fullSpeedNeed)
+	seats[0].isUp = true
+	for _, r := range []*room{starting, racing} {
+		lookForAMinute(r, 1)
+		if got := r.crowding.waitingAt(1); got != 0 {
+			t.Errorf("with the need %v, the prediction is %v", r.seatedNeed(), got)
+		}
 	}
 }
