@@ -97,18 +97,20 @@ func TestReplayConfirmsUnlistedUpgrades(t *testing.T) {
 // Each task verifies itself through the system's interface. The nodes' logs must agree.
 func TestIntegrationMaintenance(t *testing.T) {
 	dockertest.Need(t)
-	// Redis answers so quickly that only about a dozen operations would overlap by chance, and a verdict needs ten.
-	quickRedis := map[string]string{"mode": "single", "ops-together": "3"}
 	for _, c := range []struct {
 		faultline.Test
 		paths string
 	}{
 		{faultline.Test{System: "etcd", Nemesis: "admin:compact,admin:defragment,admin:snapshot,admin:transfer"}.WithSeed(0), "compaction defragmentation election"},
-		{faultline.Test{System: "redis", Nemesis: "admin:rewrite,admin:save", Options: quickRedis}.WithSeed(0), "log-rewrite snapshot-taken"},
+		{faultline.Test{System: "redis", Nemesis: "admin:rewrite,admin:save", Options: map[string]string{"mode": "single"}}.WithSeed(0), "log-rewrite snapshot-taken"},
 		{faultline.Test{System: "postgres", Nemesis: "admin:checkpoint,admin:vacuum"}.WithSeed(0), "checkpoint vacuum"},
 	} {
 		t.Run(c.System, func(t *testing.T) {
 			c.Time, c.Rate = 5*time.Second, 100
+			// A quick server lets only about a dozen operations overlap by chance, and a verdict needs ten.
+			options := map[string]string{"ops-together": "3"}
+			maps.Copy(options, c.Options)
+			c.Options = options
 			_, run, _ := mustRun(t, c.Test)
 			for path := range strings.FieldsSeq(c.paths) {
 				if run.PathCounts()[path] == 0 {
