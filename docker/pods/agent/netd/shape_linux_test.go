@@ -373,13 +373,15 @@ func newLab(t *testing.T, place string) *lab {
 func (l *lab) greet(n *labNode) {
 	l.Helper()
 	const token = "hello"
+	// A new link can lose the first ARP request, and the kernel repeats that only after a second.
+	const linkUp = 10 * time.Second
 	var out net.Conn
 	within(l.T, l.home, func() (err error) {
 		out, err = net.Dial("udp4", net.JoinHostPort(n.addr, strconv.Itoa(agent.Port)))
 		return err
 	})
 	defer func() { _ = out.Close() }()
-	for end := time.Now().Add(longest); len(l.ask(n, agent.Request{Op: agent.OpCount, Token: token}).Counts) == 0; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(linkUp); len(l.ask(n, agent.Request{Op: agent.OpCount, Token: token}).Counts) == 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			l.Fatalf("no datagram reaches %s", n.addr)
 		}
