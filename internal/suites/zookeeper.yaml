@@ -396,10 +396,13 @@ runs:
   - name: paused clients leave cache-aside fresh
     tests: {cache-aside: []}
     workload: cache-aside
-    nemesis: pause:clients # no strategy is correct if a write cannot reach the cache
-    time: 8s
     keys: 3
-    opts: {strategy: lease}
+    opts: {strategy: lease, timeout: 3s} # a read that fills the cache makes at least four requests
+    plan: # only clients are paused: no strategy is correct if a write cannot reach the cache
+      time: 10s
+      steps:
+        - {fault: "pause:clients", at: 1s, for: 2s}
+        - {fault: "pause:clients", at: 4s, for: 2500ms} # on a busy machine, a fresh JVM answers no read during the first
   - name: a follower that is cut off completes no sync
     tests: {registers: [partition]}
     <<: *lone-followers
