@@ -53,6 +53,25 @@ func (m Summary) WriteText(w io.Writer) error {
 	return err
 }
 
+// WriteOverview repeats the result of each suite, and why its cases have not passed. It ends the output of several
+// suites, which would otherwise end with PASS whenever the last one passes.
+func WriteOverview(w io.Writer, sums ...Summary) error {
+	var rows [][]string
+	for _, m := range sums {
+		rows = append(rows, []string{m.State().Label(), plain.Clean(m.Sentence())})
+	}
+	var b bytes.Buffer
+	b.WriteString("\nAll suites:\n")
+	for i, line := range grid.Lines(rows) {
+		fmt.Fprintln(&b, line)
+		for _, c := range sums[i].failed() {
+			writeWrapped(&b, "    ", c.Name+": "+c.Failure.Sentence)
+		}
+	}
+	_, err := io.WriteString(w, plain.NoCommands(b.String()))
+	return err
+}
+
 // writeCases writes a line for each case, with its notes.
 // The table of a comparison says what its cases have shown, so it gets lines only for those with more to say.
 func (m Summary) writeCases(b *bytes.Buffer) {

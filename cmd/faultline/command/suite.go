@@ -281,6 +281,8 @@ func runSuites(ctx context.Context, env *Env, f *suiteFlags, paths []string) err
 	}
 	if f.json {
 		err = errors.Join(err, printSuites(env, sums))
+	} else if len(sums) > 1 {
+		err = errors.Join(err, suites.WriteOverview(env.Stdout, sums...))
 	}
 	return err
 }
