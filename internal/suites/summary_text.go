@@ -61,7 +61,7 @@ func WriteOverview(w io.Writer, sums ...Summary) error {
 		rows = append(rows, []string{m.State().Label(), plain.Clean(m.Sentence())})
 	}
 	var b bytes.Buffer
-	b.WriteString("\nAll suites:\n")
+	b.WriteString("\nSuites that ran:\n")
 	for i, line := range grid.Lines(rows) {
 		fmt.Fprintln(&b, line)
 		for _, c := range sums[i].failed() {

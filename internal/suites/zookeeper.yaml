@@ -402,7 +402,7 @@ runs:
       time: 10s
       steps:
         - {fault: "pause:clients", at: 1s, for: 2s}
-        - {fault: "pause:clients", at: 4s, for: 2500ms} # on a busy machine, a fresh JVM answers no read during the first
+        - {fault: "pause:clients", at: 4s, for: 2500ms} # on a busy machine, a fresh JVM may answer no read during the first
   - name: a follower that is cut off completes no sync
     tests: {registers: [partition]}
     <<: *lone-followers
