@@ -58,6 +58,9 @@ type Options struct {
 	// MinOverlap is the required number of operations that overlap with an operation of another
 	// client, 10 by default. A negative value disables the rule.
 	MinOverlap int `json:"min_overlap,omitempty"`
+	// ShortHolds disables the rule that a lock is held across a restart. The scenarios of a hunt set it, because a hunt
+	// never calls a restart safe in which the servers document a loss.
+	ShortHolds bool `json:"short_holds,omitempty"`
 	// Declared is set for a client program's own workload. The names of its operations then mean nothing.
 	Declared *Declared `json:"declared,omitempty"`
 	// Nodes lists the nodes that must answer a read of every written key at the end of the run. By
@@ -313,7 +316,7 @@ func (m *measure) all() {
 	if slices.Contains(m.h.Fs(), "acquire") {
 		m.contention()
 		m.expired()
-		m.heldAcrossRestart()
+		m.heldAcrossRestart(longerHolds)
 	} else {
 		m.overlap()
 	}

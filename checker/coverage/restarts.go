@@ -1,6 +1,7 @@
 package coverage
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -16,17 +17,41 @@ const (
 	starting = time.Second
 	// restartsPerHold gives the advised hold. Holds last for a random part of it, and are half over when a fault begins.
 	restartsPerHold = 6
+	// restartsPerLease gives the advised lease of a scenario, whose hold begins just before the fault and lasts for the lease.
+	restartsPerLease = 2
 )
+
+// RestartRules returns the rule that a lock is held across a restart, if it applies to the history of a scenario.
+// A scenario needs none of the other rules.
+func RestartRules(h *history.History, o Options) []Rule {
+	if !slices.Contains(h.Fs(), "acquire") {
+		return nil
+	}
+	o.Version = cmp.Or(o.Version, Current())
+	m := measure{o: o, h: h, spans: faults.Spans(h)}
+	m.heldAcrossRestart(longerLease)
+	return m.d.Rules
+}
+
+// longerHolds returns the options with which random holds outlast a restart.
+func longerHolds(restart time.Duration) string {
+	return fmt.Sprintf("--opt ttl=%v and --opt hold=%[1]v", max(time.Second, restartsPerHold*restart).Round(time.Second))
+}
+
+// longerLease returns the option with which the hold of a scenario outlasts a restart.
+func longerLease(restart time.Duration) string {
+	return fmt.Sprint("--opt ttl=", max(time.Second, restartsPerLease*restart).Round(time.Second))
+}
 
 // heldAcrossRestart requires that a lock outlasts a restart in which the servers may lose it. Otherwise even servers
 // without a disk would pass. Faults such as kill are meant to outlast a lease, so they only get a note.
-func (m *measure) heldAcrossRestart() {
+func (m *measure) heldAcrossRestart(remedy func(restart time.Duration) string) {
 	harmless := func(s faults.Span) bool {
 		loses := m.o.LossyRestart && s.Crashes() || m.o.LossyPowerCut && s.Traits().Has(traits.PowerCut)
 		return !loses || !s.TookEffect || !m.stopsHalf(s)
 	}
 	lossy := slices.DeleteFunc(slices.Clone(m.spans), harmless)
-	if !m.since(restarts) || len(lossy) == 0 {
+	if !m.since(restarts) || m.o.ShortHolds || len(lossy) == 0 {
 		return
 	}
 	tested := slices.ContainsFunc(lossy, m.contestedAfter)
@@ -40,10 +65,9 @@ func (m *measure) heldAcrossRestart() {
 	}
 	s := lossy[brief]
 	took := (m.servesAgain(s) - s.Start).Round(100 * time.Millisecond)
-	advised := max(time.Second, restartsPerHold*took).Round(time.Second)
 	m.rule(tested, "a client asks for a lock that was held across a restart", strconv.FormatBool(tested), fmt.Sprintf(
-		"no lock was held across %s, which took %v, so servers that lose their locks would pass: use --opt ttl=%v and --opt hold=%[3]v",
-		s.Spec(), took, advised))
+		"no lock was held across %s, which took %v, so servers that lose their locks would pass: use %s",
+		s.Spec(), took, remedy(took)))
 }
 
 // servesAgain returns from when the servers answered after a restart.
@@ -68,8 +92,12 @@ func (m *measure) contestedAfter(s faults.Span) bool {
 		case "release":
 			delete(holders, key)
 		case "acquire":
+			asked := h.Invoke(i)
+			if h.Type(i) == history.OK && asked < again { // it has waited for the servers
+				asked = h.Done(i)
+			}
 			holder, held := holders[key]
-			if held && h.Done(holder) <= s.Start && again <= h.Invoke(i) && h.Invoke(i) < leaseEnd(h, holder) {
+			if held && h.Done(holder) <= s.Start && again <= asked && asked < leaseEnd(h, holder) {
 				return true
 			}
 			if h.Type(i) == history.OK {

@@ -25,12 +25,14 @@ func coverageOf(w workloads.Workload, t rundir.Test) checker.Checker {
 	if t.CrashState != nil {
 		return fixedRules(crashRules)
 	}
-	if t.Scenario != "" {
-		return fixedRules(func(h *history.History) []coverage.Rule { return scenarioRules(h, t.Coverage.Faults) })
-	}
 	need := t.Coverage
 	need.Nodes = t.Serving()
 	need.LossyRestart, need.LossyPowerCut = mayLoseLocks(t)
+	if t.Scenario != "" {
+		return fixedRules(func(h *history.History) []coverage.Rule {
+			return slices.Concat(scenarioRules(h, need.Faults), coverage.RestartRules(h, need))
+		})
+	}
 	if p := t.Preflight; p != nil {
 		need.Refusing, need.Forwarding, need.Compared = p.Refusing, p.Unseen(need.Nodes), p.ComparedBy != ""
 	}

@@ -8,8 +8,10 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/cause"
+	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/checker/usermodel/declared"
 	"github.com/faultline-dev/faultline/reports/rundir"
+	"github.com/faultline-dev/faultline/workloads/lock"
 	"github.com/faultline-dev/faultline/workloads/register"
 )
 
@@ -167,6 +169,31 @@ func TestWhoseServersMayLoseLocks(t *testing.T) {
 	} {
 		if inRestart, inPowerCut := mayLoseLocks(c.test); inRestart != c.want || inPowerCut != c.want {
 			t.Errorf("%s: got %v and %v", name, inRestart, inPowerCut)
+		}
+	}
+}
+
+func TestAScenarioMustHoldItsLockAcrossALossyRestart(t *testing.T) {
+	const restart = `1 n1 acquire k {"lease_ns":9000000000}; 2-6 restart n1+n2+n3;`
+	const missing = "no lock was held across restart, which took 5s, so servers that lose their locks would pass: use --opt ttl=10s"
+	for name, c := range map[string]struct {
+		rival   string
+		options coverage.Options
+		reason  string
+	}{
+		"B asks within the lease":          {rival: "8 n2 acquire! k {}"},
+		"B waits, and gets it too early":   {rival: "3-8 n2 acquire k {}"},
+		"B waits until the lease is over":  {rival: "3-11 n2 acquire k {}", reason: missing},
+		"B asks only during the outage":    {rival: "3 n2 acquire! k {}", reason: missing},
+		"B asks only after the lease":      {rival: "11 n2 acquire k {}", reason: missing},
+		"a hunt judges the restart itself": {rival: "11 n2 acquire k {}", options: coverage.Options{ShortHolds: true}},
+		"an older run keeps its rules":     {rival: "11 n2 acquire k {}", options: coverage.Options{Version: 4}},
+	} {
+		e := evidenceOf(t, restart+c.rival)
+		e.Test.Scenario, e.Test.Addresses, e.Test.Coverage = "free", "a:1", c.options
+		r := coverageOf(lock.Workload(), e.Test).Check(t.Context(), e.History)
+		if r.Reason != c.reason || (r.Verdict == checker.Valid) != (c.reason == "") {
+			t.Errorf("%s: got %v: %s", name, r.Verdict, r.Reason)
 		}
 	}
 }

@@ -49,6 +49,7 @@ func (c *Cluster) Play(ctx context.Context, j job.Job, runs string, o RunOptions
 		return played, err
 	}
 	t.Prefix, t.Workloads[0].Clients = fmt.Sprintf("%ss%d-", t.Prefix, number), o.Clients.Pool
+	t.Workloads[0].Record.Coverage.ShortHolds = true
 	if o.SharedFault != nil {
 		t.Faults = o.SharedFault.replaceNodeFaults(t.Faults)
 	}

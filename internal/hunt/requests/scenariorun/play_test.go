@@ -20,6 +20,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/nemesis/request"
+	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 	"github.com/faultline-dev/faultline/workloads/register"
 )
@@ -120,6 +121,27 @@ func TestScenariosShareAClusterAndAFault(t *testing.T) {
 	for _, key := range []string{"s1-k", "s2-k", "s3-k"} {
 		if _, written := s.data.Load(key); !written {
 			t.Errorf("no run has used the key %s", key)
+		}
+	}
+}
+
+func TestOnlyAScenarioOfAHuntNeedsNoHoldAcrossARestart(t *testing.T) {
+	s, j := session(t), new(store).job(t, "{scenario: read}")
+	var alone runner.Outcome
+	synctest.Test(t, func(t *testing.T) {
+		var err error
+		if alone, err = s.Run(t.Context(), j); err != nil {
+			t.Fatal(err)
+		}
+	})
+	for path, want := range map[string]bool{alone.Folder: false, playTogether(t, j, 1)[0].Folder: true} {
+		folder, err := rundir.Open(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		test, err := folder.Test()
+		if err != nil || test.Coverage.ShortHolds != want {
+			t.Errorf("%s: got %+v, %v", path, test.Coverage, err)
 		}
 	}
 }
