@@ -123,7 +123,13 @@ func (s *programSearch) trySingles(ctx context.Context, all []*attempt) error {
 	b := s.budget(s.Until)
 	share := s.began + (s.Until-s.began)*clientPercent/100
 	b.Over = func() bool { return s.core.Elapsed() >= share && s.core.Record.Bugs() > 0 }
-	return search.Run(ctx, s.core, &batch{programSearch: s, all: s.quickFirst(untried(all)), limits: b}, b)
+	all = s.quickFirst(untried(all))
+	if err := search.Run(ctx, s.core, &batch{programSearch: s, all: all, limits: b}, b); err != nil {
+		return err
+	}
+	// These programs have worked before, so the machine may have been busy. That can outlast two tries in a row.
+	broken := slices.DeleteFunc(all, func(a *attempt) bool { return a.Broken == nil })
+	return search.Run(ctx, s.core, &batch{programSearch: s, all: broken, limits: b}, b)
 }
 
 // try plays cases without faults of the servers, in the given order.
@@ -205,14 +211,16 @@ func (b *batch) Next(ctx context.Context, worker int) (*attempt, bool, error) {
 }
 
 // Try implements search.Space. A program's requests can vary, so a single fault without a verdict gets a second try.
-// So does a case whose short timeouts have left a new bug unproven.
+// So does a case whose short timeouts have left a new bug unproven. If a program did not even work before the fault,
+// trySingles repeats the case later.
 func (b *batch) Try(ctx context.Context, worker int, a *attempt) (search.Result, error) {
 	r, err := b.play(ctx, worker, a)
-	if err == nil && r.Case.Outcome == verdict.Undecided && len(r.Case.Shown) == 0 && a.stage == singleFaults {
-		r, err = b.playAgain(ctx, worker, a)
+	undecided := r.Case.Outcome == verdict.Undecided && len(r.Case.Shown) == 0
+	if err == nil && undecided && a.stage == singleFaults && a.Broken == nil {
+		r, err = b.play(ctx, worker, a)
 	}
 	if err == nil && a.needsProof {
-		r, err = b.playAgain(ctx, worker, a)
+		r, err = b.play(ctx, worker, a)
 	}
 	if a.stage == replayed { // it only counts for the finding that it repeats
 		a.result = r
@@ -221,17 +229,13 @@ func (b *batch) Try(ctx context.Context, worker int, a *attempt) (search.Result,
 	return r, err
 }
 
-// playAgain replaces the run of a case.
-func (b *batch) playAgain(ctx context.Context, worker int, a *attempt) (search.Result, error) {
+// play plays one case, and replaces its earlier run. Programs that may be confused afterwards are replaced too.
+func (b *batch) play(ctx context.Context, worker int, a *attempt) (search.Result, error) {
 	if err := os.RemoveAll(a.Folder); err != nil {
 		return search.Result{}, err
 	}
-	return b.play(ctx, worker, a)
-}
-
-// play plays one case. Programs that may be confused afterwards are replaced.
-func (b *batch) play(ctx context.Context, worker int, a *attempt) (search.Result, error) {
 	b.core.Lock()
+	a.result = search.Result{}
 	a.shortTimeouts = b.endless && a.stage != replayed && !a.scenario.Lengthy && !a.needsProof
 	b.core.Unlock()
 	b.pools[worker].Trace(a.stage == replayed)
