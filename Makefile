@@ -353,17 +353,16 @@ fuzz: ## fuzz each parser of untrusted input for FUZZTIME
 cover: ## measure the code coverage of the short tests
 	$(TEST) -short -timeout 60m -coverprofile=cover.out ./... && $(GO) tool cover -func=cover.out | tail -1
 
-.PHONY: ci-tests ci-systems ci-command ci-searches ci-background
+.PHONY: ci-tests ci-integration ci-background
 ci: export FAULTLINE_EACH_COMMIT = 1
 ci: build local-faults ## run the checks that CI runs after the tests
 	$(MAKE) -o build -j2 ci-tests ci-background
 	$(MAKE) -o build -j1 smoke integration-alone
 
-# The tests with real nodes mostly wait, so three groups run at once. The last line keeps all processors busy,
-# and would make those tests miss their deadlines.
+# The last line keeps all processors busy, and would make the tests with real nodes miss their deadlines.
 ci-tests:
 	$(MAKE) -j1 verify series
-	$(MAKE) -o build -j3 ci-systems ci-command ci-searches
+	$(MAKE) ci-integration
 	$(MAKE) -j1 race sim-bugs
 
 # These jobs use the processors while the tests wait. Add no test here: at this priority, it could miss a deadline.
@@ -372,14 +371,11 @@ ci-background:
 
 # These servers are slow to build or to start, so only `make nightly` tests their clients.
 SLOW_SERVERS := cassandra kafka mariadb nats postgres valkey
-ci-systems:
-	$(MAKE) -o build -j1 quick-cases integration-systems examples-lint integration-internal LEFT_OUT='$(SLOW_SERVERS)'
 
-ci-command:
-	$(MAKE) -o build -j1 integration-command integration-containers
-
-ci-searches:
-	$(MAKE) -o build -j1 integration-searches
+# These tests often wait, so two groups run at once, the longest first. Three would overload two processors.
+ci-integration:
+	$(MAKE) -o build -j2 LEFT_OUT='$(SLOW_SERVERS)' integration-searches integration-command integration-systems \
+		integration-internal integration-containers quick-cases examples-lint
 
 .PHONY: smoke quick-cases
 smoke: build ## run the suite smoke; beside other tests, it can exceed its budget
