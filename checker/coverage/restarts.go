@@ -21,16 +21,16 @@ const (
 	restartsPerLease = 2
 )
 
-// RestartRules returns the rule that a lock is held across a restart, if it applies to the history of a scenario.
-// A scenario needs none of the other rules.
-func RestartRules(h *history.History, o Options) []Rule {
+// RestartRules returns the rule that a lock is held across a restart, or its note, if it applies to the history of
+// a scenario. A scenario needs none of the other rules.
+func RestartRules(h *history.History, o Options) (rules []Rule, notes []string) {
 	if !slices.Contains(h.Fs(), "acquire") {
-		return nil
+		return nil, nil
 	}
 	o.Version = cmp.Or(o.Version, Current())
 	m := measure{o: o, h: h, spans: faults.Spans(h)}
 	m.heldAcrossRestart(longerLease)
-	return m.d.Rules
+	return m.d.Rules, m.notes
 }
 
 // longerHolds returns the options with which random holds outlast a restart.
@@ -92,17 +92,27 @@ func (m *measure) contestedAfter(s faults.Span) bool {
 		case "release":
 			delete(holders, key)
 		case "acquire":
-			asked := h.Invoke(i)
-			if h.Type(i) == history.OK && asked < again { // it has waited for the servers
-				asked = h.Done(i)
+			tried := h.Invoke(i)
+			if h.Type(i) == history.OK && tried < again && !releasedDuring(h, i) { // it has waited for the servers
+				tried = h.Done(i)
 			}
 			holder, held := holders[key]
-			if held && h.Done(holder) <= s.Start && again <= asked && asked < leaseEnd(h, holder) {
+			if held && h.Done(holder) <= s.Start && again <= tried && tried < leaseEnd(h, holder) {
 				return true
 			}
 			if h.Type(i) == history.OK {
 				holders[key] = i
 			}
+		}
+	}
+	return false
+}
+
+// releasedDuring reports whether a client began to release the lock while an acquire was waiting for it.
+func releasedDuring(h *history.History, acquire int) bool {
+	for i := acquire + 1; i < h.Len() && h.Invoke(i) <= h.Done(acquire); i++ {
+		if h.F(i) == "release" && h.KeyID(i) == h.KeyID(acquire) {
+			return true
 		}
 	}
 	return false

@@ -23,14 +23,15 @@ import (
 // own rules. In a random run, a weak level adds requirements.
 func coverageOf(w workloads.Workload, t rundir.Test) checker.Checker {
 	if t.CrashState != nil {
-		return fixedRules(crashRules)
+		return fixedRules(func(h *history.History) ([]coverage.Rule, []string) { return crashRules(h), nil })
 	}
 	need := t.Coverage
 	need.Nodes = t.Serving()
 	need.LossyRestart, need.LossyPowerCut = mayLoseLocks(t)
 	if t.Scenario != "" {
-		return fixedRules(func(h *history.History) []coverage.Rule {
-			return slices.Concat(scenarioRules(h, need.Faults), coverage.RestartRules(h, need))
+		return fixedRules(func(h *history.History) ([]coverage.Rule, []string) {
+			ofRestarts, notes := coverage.RestartRules(h, need)
+			return slices.Concat(scenarioRules(h, need.Faults), ofRestarts), notes
 		})
 	}
 	if p := t.Preflight; p != nil {
@@ -77,13 +78,14 @@ func quorumsOf(a rundir.About) [][]string {
 }
 
 // fixedRules returns a coverage checker whose verdict is valid if the history meets all rules.
-func fixedRules(rules func(*history.History) []coverage.Rule) checker.Checker {
+func fixedRules(apply func(*history.History) (rules []coverage.Rule, notes []string)) checker.Checker {
 	name := coverage.New(coverage.Options{}).Name()
 	return checker.Func(name, func(_ context.Context, h *history.History) checker.Result {
-		d := coverage.Detail{Rules: rules(h)}
+		rules, notes := apply(h)
+		d := coverage.Detail{Rules: rules}
 		d.Missing = coverage.Missing(d.Rules)
 		d.Enough = d.Missing == nil
-		r := checker.Result{Ops: h.Len(), Detail: d, Reason: strings.Join(d.Missing, "; ")}
+		r := checker.Result{Ops: h.Len(), Detail: d, Reason: strings.Join(d.Missing, "; "), Notes: notes}
 		if d.Enough {
 			r.Verdict = checker.Valid
 		}

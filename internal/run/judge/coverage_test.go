@@ -177,23 +177,33 @@ func TestAScenarioMustHoldItsLockAcrossALossyRestart(t *testing.T) {
 	const restart = `1 n1 acquire k {"lease_ns":9000000000}; 2-6 restart n1+n2+n3;`
 	const missing = "no lock was held across restart, which took 5s, so servers that lose their locks would pass: use --opt ttl=10s"
 	for name, c := range map[string]struct {
-		rival   string
+		later   string
 		options coverage.Options
 		reason  string
 	}{
-		"B asks within the lease":          {rival: "8 n2 acquire! k {}"},
-		"B waits, and gets it too early":   {rival: "3-8 n2 acquire k {}"},
-		"B waits until the lease is over":  {rival: "3-11 n2 acquire k {}", reason: missing},
-		"B asks only during the outage":    {rival: "3 n2 acquire! k {}", reason: missing},
-		"B asks only after the lease":      {rival: "11 n2 acquire k {}", reason: missing},
-		"a hunt judges the restart itself": {rival: "11 n2 acquire k {}", options: coverage.Options{ShortHolds: true}},
-		"an older run keeps its rules":     {rival: "11 n2 acquire k {}", options: coverage.Options{Version: 4}},
+		"B tries within the lease":        {later: "8 n2 acquire! k {}"},
+		"B waits, and gets it too early":  {later: "3-8 n2 acquire k {}"},
+		"B waits until the lease is over": {later: "3-11 n2 acquire k {}", reason: missing},
+		"B waits until A releases":        {later: "3-8 n2 acquire k {}; 4 n1 release k {}", reason: missing},
+		"B tries only during the outage":  {later: "3 n2 acquire! k {}", reason: missing},
+		"B tries only after the lease":    {later: "11 n2 acquire k {}", reason: missing},
+		"a scenario of a hunt":            {later: "11 n2 acquire k {}", options: coverage.Options{ShortHolds: true}},
+		"an older run keeps its rules":    {later: "11 n2 acquire k {}", options: coverage.Options{Version: 4}},
 	} {
-		e := evidenceOf(t, restart+c.rival)
+		e := evidenceOf(t, restart+c.later)
 		e.Test.Scenario, e.Test.Addresses, e.Test.Coverage = "free", "a:1", c.options
 		r := coverageOf(lock.Workload(), e.Test).Check(t.Context(), e.History)
 		if r.Reason != c.reason || (r.Verdict == checker.Valid) != (c.reason == "") {
 			t.Errorf("%s: got %v: %s", name, r.Verdict, r.Reason)
 		}
+	}
+}
+
+func TestAScenarioWarnsOfAKillThatOutlastsTheLease(t *testing.T) {
+	e := evidenceOf(t, `1 n1 acquire k {"lease_ns":2000000000}; 2-6 kill n1+n2+n3; 8 n2 acquire k {}`)
+	e.Test.Scenario, e.Test.Addresses = "free", "a:1"
+	r := coverageOf(lock.Workload(), e.Test).Check(t.Context(), e.History)
+	if r.Verdict != checker.Valid || !strings.Contains(fmt.Sprint(r.Notes), "no lock was held across kill") {
+		t.Errorf("got %v with the notes %q", r.Verdict, r.Notes)
 	}
 }
