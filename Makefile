@@ -9,7 +9,7 @@ CELLS   ?= all
 PARTS   ?= 2
 FUZZTIME ?= 2m
 # A commit without a tag leads to the next release; CONTRIBUTING.md lists the earlier ones.
-VERSION ?= $(shell git describe --tags --exact-match --match 'v[0-9]*' 2>/dev/null || echo 0.9.0-dev)
+VERSION ?= $(shell git describe --tags --exact-match --match 'v[0-9]*' 2>/dev/null || echo 0.10.0-dev)
 # The action builds from an archive, in which git has written the commit into internal/tools/build/commit.
 COMMIT  ?= $(shell grep -oE '^[0-9a-f]{12}' internal/tools/build/commit || git rev-parse --short=12 HEAD 2>/dev/null || echo unknown)
 MODULE  := github.com/faultline-dev/faultline
@@ -194,7 +194,7 @@ verify: ## check formatting, go.mod and the demo's build
 	cd examples/testcontainers && $(GO) mod tidy -diff
 
 .PHONY: record-fields record-examples record-release
-RELEASE ?= 667a973c
+RELEASE ?= a69c21c9
 # $(released) begins a command that has the source of RELEASE in $$dir.
 released = dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && git archive $(RELEASE) | tar -x -C "$$dir"
 # The files that are left out belong to `init`, and are no examples.
