@@ -11,7 +11,7 @@ import (
 // A Conclusion is the result of some cases together. Every output of a suite shows it.
 type Conclusion struct {
 	// State is the worst state of the cases. From the worst to the best, the states are: unexpected, not
-	// tested, not run, unknown, known, expected.
+	// tested, not run, unknown, known, documented, expected.
 	State State
 	// ExitCode is that of `faultline suite`.
 	ExitCode int
@@ -30,6 +30,10 @@ func Conclude(subject string, states ...State) Conclusion {
 			c.Outcome = verdict.Passed
 		case Known:
 			c.Outcome = verdict.Documented
+		case Documented:
+			c.Outcome, c.Why = verdict.Documented, verdict.AsDocumented
+		case ExpectedFailure:
+			c.Outcome, c.Why = verdict.Documented, verdict.AsExpected
 		case Unexpected:
 			c.Outcome = verdict.Violated
 		case Untested, Skipped, Waiting, Running:
@@ -43,6 +47,8 @@ func Conclude(subject string, states ...State) Conclusion {
 	switch {
 	case drawn.Verdict == checker.Valid && slices.Contains(states, Known):
 		c.State = Known
+	case drawn.Verdict == checker.Valid && slices.Contains(states, Documented):
+		c.State = Documented
 	case drawn.Verdict == checker.Valid:
 		c.State = Expected
 	case drawn.Verdict == checker.Invalid:
@@ -63,38 +69,66 @@ func Sum(s Suite, outcomes []Outcome) Summary {
 	m := Summary{Suite: s}
 	for i, c := range s.Cases {
 		x := CaseSummary{Case: c}
-		count := map[State]int{}
 		for _, o := range outcomes {
 			if o.Case == i {
 				x.Runs = append(x.Runs, o)
-				count[o.State]++
 			}
 		}
-		x.Met = count[Expected] + count[Known]
-		x.State = Expected
-		if count[Known] > 0 || slices.ContainsFunc(x.Runs, x.showsKnownBug) { // also in a run that the case may miss
-			x.State = Known
-		}
-		if x.Met < c.Need {
-			x.State = Skipped // unless a run says why the case has not passed
-			for _, st := range []State{Unexpected, Untested, Skipped, Undecided} {
-				if count[st] > 0 {
-					x.State = st
-					break
-				}
-			}
-		}
+		x.decide()
 		x.Failure = x.failure()
 		m.Cases = append(m.Cases, x)
 	}
 	return m
 }
 
+// decide derives the state of a case from those of its runs.
+func (c *CaseSummary) decide() {
+	count := map[State]int{}
+	for _, o := range c.Runs {
+		count[o.State]++
+	}
+	c.Met = count[Expected] + count[Documented] + count[Known]
+	switch {
+	case c.Met < c.Need:
+		c.State = Skipped // unless a run says why the case has not passed
+		for _, st := range []State{Unexpected, Untested, Skipped, Undecided} {
+			if count[st] > 0 {
+				c.State = st
+				break
+			}
+		}
+	case count[Known] > 0 || slices.ContainsFunc(c.Runs, c.showsKnownBug): // also in a run that the case may miss
+		c.State = Known
+	case count[Documented] > 0:
+		c.State = Documented
+	default:
+		c.State = Expected
+	}
+}
+
+// Shown returns the state that summaries show. It tells a case that has failed as expected from one that has passed.
+func (c CaseSummary) Shown() State {
+	if c.State == Expected && slices.ContainsFunc(c.Runs, func(o Outcome) bool { return o.shown() == ExpectedFailure }) {
+		return ExpectedFailure
+	}
+	return c.State
+}
+
+func (o Outcome) shown() State { return o.State.Given(o.Results.Verdict) }
+
+// Given returns how summaries show the state of a run with this verdict.
+func (s State) Given(v checker.Verdict) State {
+	if s == Expected && v == checker.Invalid {
+		return ExpectedFailure
+	}
+	return s
+}
+
 // Conclusion returns the result of the suite.
 func (m Summary) Conclusion() Conclusion {
 	var states []State
-	for _, c := range m.Cases {
-		states = append(states, c.State)
+	for _, c := range m.counted() {
+		states = append(states, c.Shown())
 	}
 	return Conclude(m.subject()+m.buildMark(), states...)
 }
@@ -104,6 +138,10 @@ func (s State) Label() string {
 	switch s {
 	case Expected:
 		return "PASS"
+	case ExpectedFailure:
+		return "XFAIL"
+	case Documented:
+		return "DOCUMENTED"
 	case Known:
 		return "KNOWN"
 	case Unexpected:

@@ -35,6 +35,9 @@ type acceptance struct {
 func (e Expect) judged(o Outcome) Outcome {
 	if e.acceptance == nil {
 		o.State = stateOf(e, o.Results, o.failure())
+		if o = e.withWorkloads(o); e.Documented {
+			o.State = o.worstState()
+		}
 		return o
 	}
 	o.row = e.acceptance.situation.Judge(o.Results, o.Folder)

@@ -18,7 +18,7 @@ var embedded embed.FS
 
 // ForUsers returns the bundled suites that test or compare systems. The others test faultline itself.
 func ForUsers() []string {
-	return []string{"zookeeper", "redis", "etcd", "raft", "models", "locks", "caches"}
+	return []string{"core", "zookeeper", "redis", "etcd", "raft", "models", "locks", "caches"}
 }
 
 // Names returns the names of the bundled suites and groups of suites, beginning with those for users.

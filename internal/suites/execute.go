@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/suites/deployment"
+	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
@@ -25,14 +26,20 @@ const (
 	Running    State = "running"
 	Expected   State = "expected"   // the verdict and anomalies are as expected
 	Known      State = "known"      // like Expected, but a known bug or an accepted risk has shown
+	Documented State = "documented" // like Expected, but a weakness has shown that the system documents
 	Unexpected State = "unexpected" // the verdict differs, or an expected anomaly was not found
 	Undecided  State = "unknown"    // the verdict is unknown, or a model of the case was not tested
 	Untested   State = "not tested" // the system could not be tested
 	Skipped    State = "not run"    // not run because of the time budget, an interruption or --fail-fast
 )
 
+// ExpectedFailure is how summaries show a case that is Expected although it is invalid. No file stores this state.
+const ExpectedFailure State = "expected failure"
+
 // Allowed reports whether a run or a case has a result that its suite allows, so that the exit code stays 0.
-func (s State) Allowed() bool { return s == Expected || s == Known }
+func (s State) Allowed() bool {
+	return slices.Contains([]State{Expected, ExpectedFailure, Documented, Known}, s)
+}
 
 // Outcome is the outcome of one run of a case.
 type Outcome struct {
@@ -50,6 +57,8 @@ type Outcome struct {
 
 	// row is empty unless the case is a situation of a deployment.
 	row deployment.Row
+	// workloads has an outcome for each workload, if the run has several.
+	workloads []Outcome
 }
 
 // Try is an attempt at a run whose verdict was unknown, whose machine was overloaded, or in which a deployment did
@@ -242,9 +251,7 @@ func (x *execution) try(ctx context.Context, c Case, o Outcome) Outcome {
 	c.Test = c.Test.WithSeed(o.Seed)
 	run, err := x.o.Run(ctx, c.Test)
 	res := run.Results
-	for k := range res.Checks {
-		res.Checks[k].Detail = nil
-	}
+	dropDetails(&res)
 	o.Results, o.Folder, o.Took = res, run.Folder, x.o.Now().Sub(begun)
 	if err == nil && res.Error != "" {
 		err = errors.New(res.Error)
@@ -264,6 +271,13 @@ func (x *execution) try(ctx context.Context, c Case, o Outcome) Outcome {
 	return o
 }
 
+// dropDetails removes the checkers' details, which are too large to keep for all runs of a suite.
+func dropDetails(r *rundir.Results) {
+	for k := range r.Checks {
+		r.Checks[k].Detail = nil
+	}
+}
+
 // stateOf compares a run with the expectation. If the run found an anomaly and then failed with an
 // error, the anomaly counts, unless the case tolerates it.
 func stateOf(e Expect, r rundir.Results, err error) State {
@@ -272,9 +286,11 @@ func stateOf(e Expect, r rundir.Results, err error) State {
 		return Untested
 	case e.Met(r) && e.hasKnownBug(r):
 		return Known
+	case e.Met(r) && e.Documented && (reports.Damage(r) != "" || len(r.Limitations) > 0):
+		return Documented
 	case e.Met(r):
 		return Expected
-	case r.Verdict == checker.Unknown, e.fits(r):
+	case r.Verdict == checker.Unknown && !e.breaksPromise(r), e.fits(r):
 		return Undecided
 	}
 	return Unexpected

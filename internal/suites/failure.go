@@ -34,7 +34,7 @@ func (f Failure) Lines(width int) []string {
 func (c CaseSummary) failure() *Failure {
 	i := slices.IndexFunc(c.Runs, func(o Outcome) bool { return o.State == c.State })
 	isAccepted := c.State == Known && c.Expect.acceptance != nil // the table of situations describes its risks
-	if c.State == Expected || c.State == Skipped || isAccepted || i < 0 {
+	if c.State == Expected || c.State == Documented || c.State == Skipped || isAccepted || i < 0 {
 		return nil
 	}
 	o := c.Runs[i]

@@ -49,8 +49,8 @@ func (c CaseSummary) junit(suite string) (junit.Case, time.Duration) {
 	lines := c.failureLines()
 	problem := &junit.Problem{Message: plain.Clean(lines[0]), Type: string(c.State), Text: printableLines(lines)}
 	switch c.State {
-	case Expected, Waiting, Running:
-	case Known:
+	case Expected, ExpectedFailure, Waiting, Running:
+	case Documented, Known:
 		x.Skipped = problem
 	case Unexpected:
 		x.Failure = problem

@@ -25,17 +25,20 @@ func (s Suite) IgnoringKnownBugs() Suite {
 	return s
 }
 
-// tolerates reports whether a run that was to be valid has shown only known bugs that the case allows.
+// tolerates reports whether a run that was to be valid has shown only anomalies that the case allows.
 func (e Expect) tolerates(r rundir.Results) bool {
-	if e.KnownBugs == "" || e.Any || e.Verdict != checker.Valid || r.Verdict != checker.Invalid {
+	if e.Any || e.Verdict != checker.Valid || r.Verdict != checker.Invalid {
 		return false
 	}
 	counts := func(c rundir.ClassCount) bool { return !e.excuses(c) }
 	return len(r.Classes) > 0 && !slices.ContainsFunc(r.Classes, counts)
 }
 
-// excuses reports whether some anomalies are a known bug that the case allows.
+// excuses reports whether some anomalies are a known bug or documented behaviour that the case allows.
 func (e Expect) excuses(c rundir.ClassCount) bool {
+	if c.Class == anomaly.Documented {
+		return e.Documented
+	}
 	return c.Class == anomaly.KnownBug && (e.KnownBugs == AllBugs || e.KnownBugs == UnfixedBugs && c.Fixed == "")
 }
 
@@ -43,6 +46,13 @@ func (e Expect) excuses(c rundir.ClassCount) bool {
 func (e Expect) hasKnownBug(r rundir.Results) bool {
 	isKnownBug := func(c rundir.ClassCount) bool { return c.Class == anomaly.KnownBug }
 	return r.Verdict == checker.Invalid && !e.needsFlaw() && slices.ContainsFunc(r.Classes, isKnownBug)
+}
+
+// hasBug reports whether a run has an anomaly that is a bug, known or not, and that the case does not allow.
+func (e Expect) hasBug(r rundir.Results) bool {
+	return slices.ContainsFunc(r.Classes, func(c rundir.ClassCount) bool {
+		return c.Class == anomaly.Bug || c.Class == anomaly.KnownBug && !e.excuses(c)
+	})
 }
 
 func (c CaseSummary) showsKnownBug(o Outcome) bool { return c.Expect.hasKnownBug(o.Results) }

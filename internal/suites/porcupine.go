@@ -6,18 +6,21 @@ import (
 
 // porcupineNotes returns a sentence with Porcupine's result on all runs of a case, or nil if it has none.
 func (c CaseSummary) porcupineNotes() []string {
-	var sum rundir.SecondOpinion
-	asked := false
+	sum, asked := c.secondOpinion()
+	if !asked {
+		return nil
+	}
+	return []string{sum.String()}
+}
+
+func (c CaseSummary) secondOpinion() (sum rundir.SecondOpinion, asked bool) {
 	for _, o := range c.Runs {
 		if o.Results.Porcupine != nil && o.Results.Error == "" {
 			sum = sum.Plus(*o.Results.Porcupine)
 			asked = true
 		}
 	}
-	if !asked {
-		return nil
-	}
-	return []string{sum.String()}
+	return sum, asked
 }
 
 // drawingOf returns the address of Porcupine's drawings for the first run of a case that has some, or "".

@@ -47,7 +47,7 @@ func (p *reader) parseExpect(n *yaml.Node) (*Expect, error) {
 		e.Verdict = checker.Invalid
 	}
 	if err == nil && len(e.Anomalies) > 0 && !e.Any && e.Verdict != checker.Invalid {
-		err = p.Errorf(n, "anomalies can be expected only with the verdict invalid, not %s", e.Verdict)
+		err = p.Errorf(n, "anomalies can be expected only with the verdict invalid, not %s", e.verdictName())
 	}
 	return e, err
 }
@@ -105,6 +105,9 @@ func models() []string { return slices.Concat(consistency.Names(), txn.Levels())
 func (p *reader) parseModel(e *Expect, name string, n *yaml.Node) error {
 	one := &Expect{}
 	err := p.verdict(one, n)
+	if err == nil && one.Documented {
+		err = p.Errorf(n, "expected valid, invalid or unknown for %s, not \"documented\"; only the field verdict takes that", name)
+	}
 	if err == nil && one.Any {
 		err = p.Errorf(n, "expected valid, invalid or unknown for %s, not \"any\"; omit this field to accept every verdict", name)
 	}
@@ -123,11 +126,12 @@ func (p *reader) verdict(e *Expect, n *yaml.Node) error {
 	if err != nil {
 		return err
 	}
-	if e.Any = strings.EqualFold(s, "any"); e.Any {
+	e.Any, e.Documented = strings.EqualFold(s, "any"), strings.EqualFold(s, string(Documented))
+	if e.Any || e.Documented {
 		return nil
 	}
 	if err := e.Verdict.UnmarshalText([]byte(strings.ToLower(s))); err != nil {
-		return p.Errorf(n, "verdict %q is not one of valid, invalid, unknown, any", s)
+		return p.Errorf(n, "verdict %q is not one of valid, invalid, unknown, documented, any", s)
 	}
 	return nil
 }

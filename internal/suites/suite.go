@@ -71,6 +71,8 @@ type Expect struct {
 	// If Any is true, every verdict is accepted.
 	Any     bool
 	Verdict checker.Verdict
+	// Documented lets a run show documented behaviour instead of being valid, if the system has kept its promise.
+	Documented bool
 	// Anomalies contains lists of names. From each list, at least one anomaly must be found.
 	Anomalies [][]string
 	// Ladder contains the expected verdicts on consistency models.
@@ -89,10 +91,7 @@ type Expect struct {
 
 // String returns the expectation as text: "invalid with stale-read".
 func (e Expect) String() string {
-	s := e.Verdict.String()
-	if e.Any {
-		s = "any verdict"
-	}
+	s := e.verdictName()
 	var names []string
 	for _, a := range e.Anomalies {
 		names = append(names, strings.Join(a, " or "))
@@ -107,12 +106,22 @@ func (e Expect) String() string {
 	return strings.Join(words, ", ")
 }
 
+func (e Expect) verdictName() string {
+	switch {
+	case e.Any:
+		return "any verdict"
+	case e.Documented:
+		return string(Documented)
+	}
+	return e.Verdict.String()
+}
+
 // Met reports whether the results are as expected, and whether the run has tested each model that is to be valid.
 func (e Expect) Met(r rundir.Results) bool { return e.fits(r) && e.untested(r) == "" }
 
 // fits reports whether the verdicts and the anomalies are as expected.
 func (e Expect) fits(r rundir.Results) bool {
-	if r.Error != "" || !e.Any && r.Verdict != e.Verdict && !e.tolerates(r) {
+	if r.Error != "" || !e.Any && r.Verdict != e.Verdict && !e.tolerates(r) || e.breaksPromise(r) {
 		return false
 	}
 	counts := r.AnomalyCounts()

@@ -173,7 +173,7 @@ func TestShippedSuitesAreWellFormed(t *testing.T) {
 			t.Errorf("%s: %v", n, err)
 		}
 	}
-	if strings.Join(Names(), " ") != "zookeeper redis etcd raft models locks caches "+
+	if strings.Join(Names(), " ") != "core zookeeper redis etcd raft models locks caches "+
 		"ci controls current-releases known-results promises smoke soak track-record" {
 		t.Errorf("names: %v", Names())
 	}

@@ -79,6 +79,9 @@ func (m Summary) Sentence() string {
 	if m.Suite.survey != nil && m.State() == Known {
 		text += " Only accepted risks have shown."
 	}
+	if m.State() == Documented {
+		text += " No promise was broken."
+	}
 	if tries > 0 {
 		text += fmt.Sprintf(" Runs repeated after an unknown verdict: %d.", tries)
 	}
@@ -122,6 +125,8 @@ func (c CaseSummary) Result() string {
 	switch {
 	case c.Expect.acceptance != nil && c.State == Unexpected:
 		return strings.TrimSuffix(c.Runs[0].Why(c.Expect), ".")
+	case c.State == Documented:
+		text = "as documented: " + c.damage()
 	case found != "" && c.State == Expected && c.Expect.Verdict == checker.Invalid:
 		text = "found " + found + ", as it must"
 	case found != "":
@@ -132,6 +137,8 @@ func (c CaseSummary) Result() string {
 		text = "could not be tested"
 	case c.State == Undecided, c.State.Allowed() && !slices.ContainsFunc(c.Runs, Outcome.valid):
 		text = "no verdict"
+	case c.damage() != "":
+		text = "kept its level in " + phrase.Plural(operations, "operation") + ", but had " + c.damage()
 	default:
 		text = "no anomaly in " + phrase.Plural(operations, "operation")
 	}
@@ -147,9 +154,18 @@ func (c CaseSummary) Result() string {
 	return text
 }
 
+// damage counts what went wrong in all workloads of a case, also if their levels allow it.
+func (c CaseSummary) damage() string {
+	var runs []rundir.Results
+	for _, part := range c.byWorkload() {
+		runs = append(runs, part.results()...)
+	}
+	return reports.Damage(runs...)
+}
+
 // runCounts says how many runs have passed. A run that did not take place has not failed.
 func (c CaseSummary) runCounts() string {
-	passed := len(slices.DeleteFunc(slices.Clone(c.Runs), func(o Outcome) bool { return o.State != Expected }))
+	passed := len(slices.DeleteFunc(slices.Clone(c.Runs), func(o Outcome) bool { return o.State != Expected && o.State != Documented }))
 	performed := len(slices.DeleteFunc(slices.Clone(c.Runs), func(o Outcome) bool { return o.State == Skipped }))
 	if performed == c.Of || len(c.Runs) < c.Of {
 		return fmt.Sprintf("%d of %d runs passed", passed, c.Of)
@@ -176,7 +192,7 @@ func (c Case) labelOf(o Outcome) string {
 	if o.State == Unexpected && c.Need < c.Of {
 		return "MISS"
 	}
-	return o.State.Label()
+	return o.shown().Label()
 }
 
 // Tries returns the attempts that were repeated because of an unknown verdict or an overloaded machine.
@@ -256,6 +272,10 @@ func (c CaseSummary) Why() []string {
 // Why returns the reason why the run was not as expected: the result of the run, and the unexpected
 // verdicts on consistency models.
 func (o Outcome) Why(e Expect) string {
+	if w, found := o.decidingWorkload(); found && e.Documented && (o.State == Unexpected || o.State == Undecided) {
+		e.duties = nil // the whole run has them
+		return w.Results.Workload + ": " + w.Why(e)
+	}
 	switch o.State {
 	case Untested:
 		return o.Error
@@ -270,6 +290,9 @@ func (o Outcome) Why(e Expect) string {
 			return why
 		}
 		s := []string{reports.Sentence(o.Results) + ownSentence(o.Results) + e.brokenText(o.Results)}
+		if e.breaksPromise(o.Results) {
+			s = append(s, o.Results.Consistency.PromiseClause(phrase.System(o.Results.System))+", and that was violated.")
+		}
 		for _, model := range slices.Sorted(maps.Keys(e.Ladder)) {
 			if got, want := o.Results.Ladder[model], e.Ladder[model]; got != want {
 				s = append(s, fmt.Sprintf("%s is %s, expected %s.", model, got, want))
@@ -280,7 +303,7 @@ func (o Outcome) Why(e Expect) string {
 		return cmp.Or(KnownBugsSentence(knownBugsOf(o)), "Only accepted risks have shown.")
 	case Skipped:
 		return "not run, or interrupted"
-	case Waiting, Running, Expected:
+	case Waiting, Running, Expected, ExpectedFailure, Documented:
 	}
 	return ""
 }

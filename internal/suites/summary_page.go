@@ -39,7 +39,7 @@ func (m Summary) WriteHTML(w io.Writer) error {
 
 // classOf returns the CSS class that gives a state its colour.
 func classOf(s State) string {
-	return map[State]string{Expected: "valid", Known: "unknown", Unexpected: "invalid", Undecided: "unknown"}[s]
+	return map[State]string{Expected: "valid", ExpectedFailure: "unknown", Documented: "unknown", Known: "unknown", Unexpected: "invalid", Undecided: "unknown"}[s]
 }
 
 // pageOf returns the address of a run's report, or "" for a run without a folder.

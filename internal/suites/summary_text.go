@@ -19,11 +19,11 @@ const textWidth = 95
 // WriteText writes the summary for the terminal: a line for each case, the failures, and last the result.
 func (m Summary) WriteText(w io.Writer) error {
 	var b bytes.Buffer
-	failed := m.failed()
+	failed, g := m.failed(), m.Grid()
 	if table := m.situationTable(); table != nil { // it says what the failed cases have lost
 		table.writeText(&b)
 		failed = slices.DeleteFunc(failed, func(c CaseSummary) bool { return c.State != Untested })
-	} else {
+	} else if g == nil {
 		m.writeCases(&b)
 		m.promiseTable().writeText(&b)
 	}
@@ -47,6 +47,10 @@ func (m Summary) WriteText(w io.Writer) error {
 	}
 	if note := m.overloadNote(); note != "" && !m.Suite.Compare { // a comparison has its own note
 		fmt.Fprintln(&b, strings.Join(phrase.Wrap(note, textWidth), "\n"))
+	}
+	if g != nil {
+		b.WriteByte('\n')
+		g.writeText(&b)
 	}
 	fmt.Fprintf(&b, "%s%s  %s\n", m.answerText(), m.State().Label(), plain.Clean(m.Sentence()))
 	_, err := io.WriteString(w, plain.NoCommands(b.String()))
@@ -81,7 +85,7 @@ func (m Summary) writeCases(b *bytes.Buffer) {
 	}
 	var rows [][]string
 	for _, c := range cases {
-		rows = append(rows, []string{c.State.Label(), plain.Clean(c.Name), plain.Clean(c.Result())})
+		rows = append(rows, []string{c.Shown().Label(), plain.Clean(c.Name), plain.Clean(c.Result())})
 	}
 	lines := grid.Lines(rows)
 	for i, c := range cases {
@@ -100,6 +104,9 @@ func (m Summary) writeCases(b *bytes.Buffer) {
 func (m Summary) WriteMarkdown(w io.Writer) error {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "## %s %s\n\n", markedLabel(m.State()), plain.Markdown(m.Sentence()))
+	if g := m.Grid(); g != nil {
+		g.writeMarkdown(&b)
+	}
 	for _, line := range m.setupLines() {
 		fmt.Fprintf(&b, "%s\n\n", plain.Markdown(line))
 	}
@@ -121,7 +128,7 @@ func (m Summary) WriteMarkdown(w io.Writer) error {
 			details = append(details, plain.Markdown(note))
 		}
 		fmt.Fprintf(&b, "| %s | %s | %s |\n",
-			markedLabel(c.State), plain.Markdown(c.Name), strings.Join(details, "<br>"))
+			markedLabel(c.Shown()), plain.Markdown(c.Name), strings.Join(details, "<br>"))
 	}
 	b.WriteByte('\n')                                         // the next suite may follow
 	_, err := io.WriteString(w, plain.NoCommands(b.String())) // a CI job may print the file
@@ -129,6 +136,6 @@ func (m Summary) WriteMarkdown(w io.Writer) error {
 }
 
 func markedLabel(s State) string {
-	mark := map[State]string{Expected: "🟢", Known: "🟠", Unexpected: "🔴", Undecided: "🟡", Untested: "⚪", Skipped: "⚪"}
+	mark := map[State]string{Expected: "🟢", ExpectedFailure: "🔵", Documented: "🔵", Known: "🟠", Unexpected: "🔴", Undecided: "🟡", Untested: "⚪", Skipped: "⚪"}
 	return mark[s] + " " + s.Label()
 }

@@ -12,12 +12,15 @@ import (
 )
 
 // untested returns a sentence on a model that a case names as valid, but that its run could not have refuted. It
-// returns "" if there is none. A case names a model in its expectation, or with the option "level".
+// returns "" if there is none. A case names a model in its expectation, with the option "level", or as the system's promise.
 //
 // A known bug excuses only its own anomalies, so its run needs all other evidence of a valid one.
 func (e Expect) untested(r rundir.Results) string {
 	tolerated := e.tolerates(r)
 	if why := verdict.Incomplete(r); tolerated && why != "" {
+		if !e.hasKnownBug(r) {
+			return "Documented behaviour has shown, and the rest of the case has no verdict: " + why + "."
+		}
 		return "A known bug has shown, and the rest of the case has no verdict: " + why + "."
 	}
 	runs := []rundir.Results{r}
@@ -26,6 +29,9 @@ func (e Expect) untested(r rundir.Results) string {
 		if want == checker.Valid {
 			claims[model] = verdict.ModelClaim(runs, model, checker.PerConnection)
 		}
+	}
+	if e.Documented {
+		claims["the promise"] = verdict.PromiseClaim(runs)
 	}
 	var level checker.Guarantee
 	if r.Consistency != nil && r.Options["level"] != "" && !e.Any && (r.Verdict == checker.Valid || tolerated) {

@@ -69,7 +69,7 @@ func (v *View) Update(o Outcome) {
 	if o.State == Running {
 		return
 	}
-	line := fmt.Sprintf("%d/%d  %-7s  %s", v.done, v.s.Runs(), v.s.Cases[o.Case].labelOf(o), v.name(o))
+	line := fmt.Sprintf("%d/%d  %-10s  %s", v.done, v.s.Runs(), v.s.Cases[o.Case].labelOf(o), v.name(o))
 	line += fmt.Sprintf("  %s", o.Took.Round(100*time.Millisecond))
 	if why := v.why(o); why != "" {
 		line += "  " + why
@@ -165,5 +165,5 @@ func (v *View) window(rows int) (first, last int) {
 }
 
 func marks() map[State]string {
-	return map[State]string{Waiting: "·", "": "·", Running: "▸", Expected: "✓", Known: "K", Unexpected: "✗", Undecided: "?", Untested: "!", Skipped: "-"}
+	return map[State]string{Waiting: "·", "": "·", Running: "▸", Expected: "✓", Documented: "D", Known: "K", Unexpected: "✗", Undecided: "?", Untested: "!", Skipped: "-"}
 }

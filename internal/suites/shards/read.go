@@ -182,7 +182,7 @@ func (m *Merger) object(text []byte, at string) error {
 		err = json.Unmarshal(text, p.suite)
 		p.suite.Name = checker.Short(p.suite.Name) // a report prints the name once for each case
 		upgradeReport(p.suite)
-		final := []suites.State{suites.Expected, suites.Known, suites.Unexpected, suites.Undecided, suites.Untested, suites.Skipped}
+		final := []suites.State{suites.Expected, suites.Documented, suites.Known, suites.Unexpected, suites.Undecided, suites.Untested, suites.Skipped}
 		if i := slices.IndexFunc(p.suite.Cases, func(c suites.CaseReport) bool { return !slices.Contains(final, c.State) }); i >= 0 && err == nil {
 			err = fmt.Errorf("the state %q of a case is not one of %q", checker.Short(string(p.suite.Cases[i].State)), final)
 		}

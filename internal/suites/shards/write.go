@@ -164,14 +164,14 @@ func (c Case) junit() junit.Case {
 	first, _, _ := strings.Cut(text.String(), "\n")
 	problem := &junit.Problem{Message: first, Type: string(c.State), Text: text.String()}
 	switch c.State {
-	case suites.Known:
+	case suites.Documented, suites.Known:
 		problem.Message = c.State.Label() + ": " + first
 		x.Skipped = problem
 	case suites.Unexpected:
 		x.Failure = problem
 	case suites.Undecided, suites.Untested, suites.Skipped:
 		x.Error = problem
-	case suites.Expected, suites.Waiting, suites.Running:
+	case suites.Expected, suites.ExpectedFailure, suites.Waiting, suites.Running:
 		x.Out = text.String()
 	}
 	return x

@@ -1,0 +1,159 @@
+package suites
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/rundir"
+	"github.com/faultline-dev/faultline/reports/verdict"
+)
+
+// cells returns a cell for each workload of a case.
+func (c CaseSummary) cells() (all []Cell) {
+	parts := c.byWorkload()
+	for _, part := range parts {
+		all = append(all, part.cell(len(parts) > 1))
+	}
+	return all
+}
+
+// cell describes a case with one workload. shared is set if its runs have had further ones.
+func (c CaseSummary) cell(shared bool) Cell {
+	cell := Cell{Workload: c.Test.Workload, State: c.Shown(), Shared: shared, Outcome: "not run, or interrupted"}
+	if c.State == Skipped {
+		return cell
+	}
+	o := c.Runs[max(0, slices.IndexFunc(c.Runs, func(o Outcome) bool { return o.State == c.State }))]
+	cell.Folder, cell.Outcome = o.Folder, c.happened(o)
+	if c.State != Untested {
+		cell.Promise, cell.Tested, cell.Porcupine = o.promised(shared), c.tested(), c.porcupineFinding()
+	}
+	return cell
+}
+
+// facts returns the texts of a cell, each after its label.
+func (c Cell) facts() [][2]string {
+	return [][2]string{{"promise", c.Promise}, {"result", c.Outcome}, {"tested", c.Tested}, {"Porcupine", c.Porcupine}}
+}
+
+// Lines returns a line for each text that the cell has: "promise: linearizability".
+func (c Cell) Lines() (lines []string) {
+	for _, fact := range c.facts() {
+		if fact[1] != "" {
+			lines = append(lines, fact[0]+": "+fact[1])
+		}
+	}
+	return lines
+}
+
+// promised returns what the system promises to the workload of a run, or "" if that is not known.
+func (o Outcome) promised(shared bool) string {
+	folder, err := &rundir.Folder{Path: o.Folder}, error(nil)
+	if shared {
+		folder, err = o.folderOf(o.Results.Workload)
+	}
+	var test rundir.Test
+	if err == nil {
+		test, _ = folder.Test() // without the file, the cell only lacks the promise
+	}
+	switch locks.Promise(test.Promise.Lock) {
+	case locks.Exclusion:
+		return "one holder at a time"
+	case locks.WithinLease:
+		return "one holder during its lease"
+	case locks.FencedData:
+		return "fencing tokens protect the data"
+	}
+	g, declared := verdict.PromiseOf(&o.Results)
+	if !declared {
+		return test.Promise.Level
+	}
+	if g.Inferred {
+		return g.String() + " (our inference)"
+	}
+	return g.String()
+}
+
+func (c CaseSummary) results() (all []rundir.Results) {
+	for _, o := range c.Runs {
+		all = append(all, o.Results)
+	}
+	return all
+}
+
+// happened says what the runs of one workload have shown. o is the run that has decided their state.
+func (c CaseSummary) happened(o Outcome) string {
+	damage := reports.Damage(c.results()...)
+	linearizable := verdict.ModelClaim(c.results(), consistency.Linearizable, checker.PerConnection)
+	text := map[checker.Verdict]string{checker.Valid: "linearizable", checker.Invalid: "not linearizable"}[linearizable.Verdict]
+	switch {
+	case c.State == Untested:
+		return "could not be tested"
+	case c.State == Undecided:
+		why := cmp.Or(c.Expect.untested(o.Results), verdict.Incomplete(o.Results), o.Results.Why())
+		return joined("; ", "no verdict: "+checker.Short(strings.TrimSuffix(why, ".")), damage)
+	case damage == "" && c.State == Unexpected:
+		return c.Result()
+	case damage == "":
+		return joined(", ", text, "no anomaly")
+	case c.State == Unexpected && c.Expect.needsFlaw():
+		text = joined(", ", text, "but must be "+c.Expect.String())
+	case c.State == Unexpected && slices.ContainsFunc(c.results(), c.Expect.hasBug):
+		text = joined(", ", text, "a bug")
+	case c.State == Known:
+		text = joined(", ", text, "a known bug")
+	case c.State == Documented:
+		text = joined(", ", text, "as documented")
+	}
+	return joined(": ", text, damage) + c.knownBugNames()
+}
+
+// tested says how much the runs of one workload have done, and what limits their verdict.
+func (c CaseSummary) tested() string {
+	operations, faults, overloaded := 0, 0, false
+	for _, r := range c.results() {
+		operations += r.Ops.Total
+		faults += len(r.Faults)
+		overloaded = overloaded || r.Overloaded()
+	}
+	text := phrase.Plural(operations, "operation") + ", " + phrase.Plural(faults, "fault")
+	if c.Of > 1 {
+		text += "; " + c.runCounts()
+	}
+	if overloaded {
+		text += "; " + verdict.Overloaded
+	}
+	return text
+}
+
+// porcupineFinding is the short form of porcupineNotes.
+func (c CaseSummary) porcupineFinding() string {
+	o, asked := c.secondOpinion()
+	text := fmt.Sprintf("%s of %s linearizable", phrase.Thousands(o.Legal), phrase.Plural(o.Keys, "key"))
+	switch {
+	case !asked:
+		return ""
+	case o.NotRun != "":
+		return "did not run, because " + o.NotRun
+	case len(o.Disagreed) > 0:
+		return "disagrees on " + phrase.Plural(len(o.Disagreed), "key") + ", which is a bug in faultline"
+	case o.Illegal > 0:
+		text = fmt.Sprintf("%s of %s not linearizable", phrase.Thousands(o.Illegal), phrase.Plural(o.Keys, "key"))
+	}
+	if open := o.Keys - o.Legal - o.Illegal; open > 0 {
+		text += ", " + phrase.Thousands(open) + " not finished"
+	}
+	return text
+}
+
+// joined joins those of the texts that are not empty.
+func joined(separator string, texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), separator)
+}
