@@ -79,6 +79,14 @@ func (p *reader) add(n *yaml.Node, e entry, cell map[string]string) error {
 	}
 	maps.Copy(flags, e.flags)
 	maps.Copy(flags, cell)
+	c := Case{Pos: p.Pos(n), Of: 1, Need: 1, Expect: Expect{Verdict: checker.Valid}, Name: caseName(e, flags, cell)}
+	layers := []entry{p.defaults, e} // each one overrides those before it
+	c.standard = p.s.Compare && !choosesItsTest(flags)
+	if c.standard {
+		base := comparisonDefaults(flags)
+		maps.Copy(base.flags, flags)
+		flags, layers = base.flags, slices.Insert(layers, 0, base)
+	}
 	size := len(e.name)
 	for name, value := range flags {
 		size += len(name) + len(value)
@@ -86,9 +94,8 @@ func (p *reader) add(n *yaml.Node, e entry, cell map[string]string) error {
 	if err := p.spend(n, size); err != nil {
 		return err
 	}
-	c := Case{Pos: p.Pos(n), Of: 1, Need: 1, Expect: Expect{Verdict: checker.Valid}, Name: caseName(e, flags, cell)}
 	p.warnOfUnknown(cmp.Or(e.expect, p.defaults.expect), flags)
-	for _, from := range []entry{p.defaults, e} {
+	for _, from := range layers {
 		if from.of > 0 {
 			c.Of, c.Need = from.of, from.need
 		}

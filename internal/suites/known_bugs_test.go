@@ -115,7 +115,7 @@ func TestAResumedRunWithAKnownBugIsKnown(t *testing.T) {
 
 func TestAComparisonListsOnlyTheCasesThatItsTableDoesNotDescribe(t *testing.T) {
 	t.Parallel()
-	s := read(t, "{name: s, compare: true, runs: [{name: quiet}, {name: loud}]}")
+	s := read(t, "{name: s, compare: true, defaults: {nemesis: partition}, runs: [{name: quiet}, {name: loud}]}")
 	var text bytes.Buffer
 	Sum(s, []Outcome{{Case: 0, State: Expected}, {Case: 1, State: Undecided}}).writeCases(&text)
 	if got := text.String(); strings.Contains(got, "quiet") || !strings.Contains(got, "loud") {

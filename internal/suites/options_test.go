@@ -41,6 +41,7 @@ func TestAnOptionMustFitSomeCase(t *testing.T) {
 func TestARowOfAComparisonNamesWhatRan(t *testing.T) {
 	s := read(t, `name: s
 compare: true
+defaults: {nemesis: partition}
 runs:
   - {name: "local: calm", system: raft, opts: {reads: local, timeout: 1s}}
   - {name: "usual: calm", system: raft}

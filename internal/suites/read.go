@@ -215,6 +215,9 @@ func (p *reader) suite(n *yaml.Node) error {
 			return err
 		}
 	}
+	if p.s.Description == "" && !slices.ContainsFunc(p.s.Cases, func(c Case) bool { return !c.standard }) {
+		p.s.Description = comparisonDescription
+	}
 	return nil
 }
 

@@ -58,6 +58,8 @@ type Case struct {
 	Retries int
 	Expect  Expect
 
+	// standard is set if the case has the schedule and the clients of a comparison. See comparisonDefaults.
+	standard bool
 	// WithOptions sets these: the user's flags that the case has taken, and sentences on the others.
 	taken, declined []string
 	// changed has those of the taken options, as name=value, that the case's name may contradict.
@@ -221,7 +223,11 @@ func (s Suite) Shard(i, n int) Suite {
 // Validate returns an error for the first case that lab cannot run. It starts nothing.
 func (s Suite) Validate(lab faultline.Lab) error {
 	for _, c := range s.Cases {
-		if _, err := job.Resolve(partsOf(lab), c.Test); err != nil { // unlike lab.Resolve, it always uses the same seed
+		_, err := job.Resolve(partsOf(lab), c.Test) // unlike lab.Resolve, it always uses the same seed
+		if err != nil && c.standard && worksWithoutSchedule(lab, c.Test) {
+			err = fmt.Errorf("%w%s", err, comparisonHint)
+		}
+		if err != nil {
 			return fmt.Errorf("%s: %s: %w", c.Pos, c.Name, err)
 		}
 	}
