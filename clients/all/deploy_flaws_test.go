@@ -126,3 +126,27 @@ func TestTheServicesOfAComposeFileHaveTheSameFlaws(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestARemedyThatMovesOrJoinsDataGivesNoSteps(t *testing.T) {
+	inEmptyDir := strings.Replace(zooKeeperChart, "volumes: [", "volumes: [{name: data, emptyDir: {}}, ", 1)
+	for _, c := range []struct {
+		system, flaw string
+		files        []string
+		endsWithPod  bool
+	}{
+		{"zookeeper", "standalone", []string{"zoo.cfg\ndataDir=/srv", "n1=myid\n1", "n2=myid\n2", "n3=myid\n3"}, false},
+		{"zookeeper", "volatile-folder", []string{inEmptyDir}, true},
+		{"zookeeper", "volatile-folder", []string{strings.Replace(zooKeeperChart, "mountPath: /store", "mountPath: /other", 1)}, true},
+		{"redis", "volatile-folder", []string{"redis.conf\ndir /dev/shm/redis"}, false},
+		{"redis", "no-replicas", []string{"redis.conf\ncluster-enabled yes", nodesOfCluster}, false},
+		{"etcd", "two-voters", []string{etcdUnit, strings.Replace(etcdVariables, ",c=https://192.0.2.3:2380", "", 1)}, false},
+	} {
+		about := mustDeploy(t, c.system, c.files...).Config.Deployment
+		hasNoSteps := func(f conffile.Flaw) bool {
+			return f.Name == c.flaw && strings.Contains(f.Remedy, "no tested steps for servers that hold data (see https://")
+		}
+		if !slices.ContainsFunc(about.Flaws, hasNoSteps) || about.Backup == "" || about.EndsWithPod != c.endsWithPod {
+			t.Errorf("%s, %s: got %+v, the backup %q, and EndsWithPod %v", c.system, c.flaw, about.Flaws, about.Backup, about.EndsWithPod)
+		}
+	}
+}

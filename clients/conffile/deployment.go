@@ -55,6 +55,10 @@ type Deployment struct {
 	Flaws []Flaw
 	// Steps says how to make an edit on running servers; by default InTurn. Price says what it costs. Both may be nil.
 	Steps, Price func(Edit) string
+	// Backup says how to copy the data out of running servers, and RestorePage is the vendor's page on backups.
+	Backup, RestorePage string
+	// EndsWithPod is set if the data folder of a server is deleted with its pod, which each change of a manifest replaces.
+	EndsWithPod bool
 	// Key returns the Line.Key of a line of the option config. It is nil if the servers take no such lines.
 	Key func(line string) string
 }
@@ -78,7 +82,10 @@ func (d Deployment) Alarms() (all []string) {
 
 // StepsFor says how to make an edit on running servers.
 func (d Deployment) StepsFor(e Edit) string {
-	if d.Steps == nil {
+	switch {
+	case d.EndsWithPod:
+		return "A new manifest replaces the pods, which deletes their data." + NoSteps(d.RestorePage)
+	case d.Steps == nil:
 		return InTurn
 	}
 	return d.Steps(e)

@@ -35,7 +35,8 @@ type Flaw struct {
 	// them before it advises them.
 	Fix  string
 	Omit Lines
-	// Remedy says what to do if no change of lines can be tried, such as "Add a third member."
+	// Remedy says what must change if no change of lines can be tried. Nothing tests it, so one that moves, joins or
+	// erases data gives no steps, and ends with NoSteps.
 	Remedy string
 }
 
@@ -51,3 +52,8 @@ func (e Edit) IsZero() bool { return len(e.Lines)+len(e.Omit) == 0 }
 
 // InTurn are the steps for an edit that takes effect only when a server starts.
 const InTurn = "Change one node at a time, the leader last: edit its files, restart it, and wait until it has caught up."
+
+// NoSteps returns the end of an advice that faultline cannot try on servers with data. page is one of the vendor.
+func NoSteps(page string) string {
+	return " Faultline has no tested steps for servers that hold data (see " + page + ")."
+}

@@ -30,7 +30,7 @@ func signs() []conffile.Flaw {
 
 func (d *deployment) noteFlaws(about *conffile.Deployment) {
 	about.Flaws = slices.Concat(about.Flaws, d.flawsOfMembers(), d.flawsOfAddresses(), d.flawsOfSettings(),
-		deployed.TooFewVoters(len(d.members), "members", deployed.Gather(d.programs, initialCluster)))
+		deployed.TooFewVoters(len(d.members), "members", deployed.Gather(d.programs, initialCluster), membersPage))
 	p := d.programs[0]
 	isKubernetes := p.Pod != nil && p.Pod.Namespace == "kube-system" // its API server compacts every five minutes
 	if retention := p.Settings.Value("auto-compaction-retention"); !isKubernetes && (retention == "" || retention == "0") {
@@ -94,7 +94,7 @@ func (d *deployment) flawsOfAddresses() (all []conffile.Flaw) {
 					Name: "peer-address", Harms: conffile.Damages(),
 					Text: fmt.Sprintf("The other members cannot reach %s at its address for peers (%s).", p.Node(),
 						lineOr(p, key, "without "+key+", that is localhost")),
-					Remedy: "Give each member the address of its own machine there.",
+					Remedy: "Each member needs the address of its own machine there." + conffile.NoSteps(membersPage),
 				}}
 			}
 		}

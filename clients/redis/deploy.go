@@ -384,5 +384,8 @@ func usualDeployment() conffile.Deployment {
 		Flaws:     signs(),
 		Steps:     rollout{config: "CONFIG"}.steps,
 		Price:     price,
+
+		Backup:      "First back up each running server with “redis-cli --rdb FILE”, and keep the files on another machine.",
+		RestorePage: restorePage,
 	}
 }

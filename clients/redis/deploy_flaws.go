@@ -46,6 +46,11 @@ func signs() []conffile.Flaw {
 	}
 }
 
+// joinErases returns the end of a remedy after which servers replicate that have been apart.
+func joinErases() string {
+	return " A server loses its own data as soon as it follows a primary, even an empty one." + conffile.NoSteps(replicationPage)
+}
+
 // flaws collects those of the files.
 type flaws []conffile.Flaw
 
@@ -100,7 +105,7 @@ func (d *deployment) flawsOfAddresses(all *flaws) {
 	}
 	all.add("bind-loopback", deployed.Gather(programs, "bind").Where(isLocal),
 		"With %s, no other machine can reach this program. Sentinels that cannot reach each other never fail over.",
-	).Remedy = "Add the address of each machine to its line, set a password, and restart one node at a time."
+	).Remedy = "Each program needs the address of its machine in that line, and a password." + joinErases()
 	var protected conffile.Lines
 	for _, p := range programs {
 		hasPassword := len(p.Settings.Named("requirepass", aclFile)) > 0 || slices.ContainsFunc(p.Settings.Named("user"), func(l conffile.Line) bool {
@@ -110,7 +115,7 @@ func (d *deployment) flawsOfAddresses(all *flaws) {
 			protected = append(protected, lineOf(p, "protected-mode"))
 		}
 	}
-	all.add("protected-mode", protected, "With %s and no password, Redis refuses all connections from other machines.").Remedy = "Set requirepass and masterauth on each server, and the same password for the sentinels."
+	all.add("protected-mode", protected, "With %s and no password, Redis refuses all connections from other machines.").Remedy = "Each server needs requirepass and masterauth, and the sentinels need the same password." + joinErases()
 	var misleading conffile.Lines
 	for _, n := range d.nodes {
 		for _, l := range deployed.Gather(n.programs(), "replica-announce-ip", "cluster-announce-ip", "sentinel announce-ip") {
@@ -128,7 +133,7 @@ func (d *deployment) flawsOfAddresses(all *flaws) {
 	monitors := deployed.Gather(d.watchers(), monitor)
 	all.add("monitor-loopback", monitors.Where(isOwnMachine),
 		"With %s, each sentinel watches the server of its own machine, and sends clients to theirs.",
-	).Remedy = "Name the primary by an address that all machines can reach. If all servers share one machine, pass the file of each."
+	).Remedy = "If all servers share one machine, pass the file of each. Otherwise the primary needs an address that all machines can reach." + joinErases()
 	for _, host := range d.targets() {
 		*all = append(*all, d.machines().Unreachable(d.nodes[d.first].Machine, []string{host},
 			slices.Concat(monitors, deployed.Gather(d.servers(), replicaOf)).Where(func(l conffile.Line) bool { return strings.Contains(l.Value, host) }))...)
@@ -284,9 +289,9 @@ func (d *deployment) flawsOfCluster(all *flaws) {
 	switch {
 	case len(servers) < 2*d.primaries:
 		all.add("no-replicas", enabled, "The Cluster (%s) has %d primaries, and only %d replicas. Nothing can replace a primary without one.",
-			d.primaries, len(servers)-d.primaries).Remedy = "Give each primary a replica on another machine."
+			d.primaries, len(servers)-d.primaries).Remedy = "Each primary needs a replica on another machine." + conffile.NoSteps(scalingPage)
 	case d.primaries < 3:
-		all.add("too-few-primaries", enabled, "The Cluster (%s) has only %d primaries, but a majority of them must elect a replica.", d.primaries).Remedy = "Use at least three primaries."
+		all.add("too-few-primaries", enabled, "The Cluster (%s) has only %d primaries, but a majority of them must elect a replica.", d.primaries).Remedy = "It needs at least three primaries." + conffile.NoSteps(scalingPage)
 	}
 	never := deployed.Gather(servers, "cluster-replica-no-failover").Where(func(l conffile.Line) bool { return isOn(conffile.Lines{l}, l.Key) })
 	all.add("no-failover", never, "With %s, no replica takes over by itself.").Omit = never

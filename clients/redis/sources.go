@@ -14,6 +14,8 @@ const (
 	evictionPage         = manualPages + "develop/reference/eviction/"
 	appendOnlyPage       = managementPages + "persistence/#how-durable-is-the-append-only-file"
 	snapshotsPage        = managementPages + "persistence/#snapshotting"
+	restorePage          = managementPages + "persistence/#backing-up-redis-data"
+	scalingPage          = managementPages + "scaling/"
 	latencyPage          = managementPages + "optimization/latency/"
 	slowSyncPage         = latencyPage + "#latency-due-to-aof-and-disk-io"
 	clusterPage          = manualPages + "operate/oss_and_stack/reference/cluster-spec/"

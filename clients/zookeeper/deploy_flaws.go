@@ -37,7 +37,7 @@ func (d *deployment) noteFlaws(about *conffile.Deployment) {
 			lines = append(lines, p.Line)
 		}
 	}
-	about.Flaws = slices.Concat(about.Flaws, deployed.TooFewVoters(len(d.voters()), "servers", lines),
+	about.Flaws = slices.Concat(about.Flaws, deployed.TooFewVoters(len(d.voters()), "servers", lines, membersPage),
 		d.flawsOfLists(), d.flawsOfIDs(), d.flawsOfGroups(), d.flawsOfFolders(), d.flawsOfTimers())
 	first := d.servers[0]
 	if first.Settings.Number("autopurge.purgeInterval", 0) <= 0 {
@@ -50,13 +50,16 @@ func (d *deployment) noteFlaws(about *conffile.Deployment) {
 	}
 }
 
+// unmergeable is the reason why faultline does not simply advise the right lines or numbers.
+const unmergeable = "Do not only correct the files: servers that have not been one ensemble can hold different data, " +
+	"and ZooKeeper cannot merge these. Joining the servers would lose data."
+
 func (d *deployment) flawsOfLists() (all []conffile.Flaw) {
 	if len(d.servers) == 1 {
 		return nil
 	}
 	add := func(name, text string) {
-		const listAll = "Give each server one line for each server of the ensemble, with a number and a host of its own."
-		all = append(all, conffile.Flaw{Name: name, Harms: conffile.Damages(), Text: text, Remedy: listAll})
+		all = append(all, conffile.Flaw{Name: name, Harms: conffile.Damages(), Text: text, Remedy: unmergeable + conffile.NoSteps(membersPage)})
 	}
 	listed := d.listed()
 	for _, s := range d.servers {
@@ -102,7 +105,7 @@ func (d *deployment) flawsOfIDs() (all []conffile.Flaw) {
 	for i, s := range d.servers {
 		_, isListed := peerWith(listed, s.id)
 		twin := slices.IndexFunc(d.servers[:i], func(other server) bool { return other.id == s.id })
-		flaw := conffile.Flaw{Name: "myid", Harms: conffile.Damages(), Remedy: "Give each server the number of its own line server.N."}
+		flaw := conffile.Flaw{Name: "myid", Harms: conffile.Damages(), Remedy: unmergeable + conffile.NoSteps(membersPage)}
 		switch {
 		case s.idAt.Path == "" || len(listed) == 0:
 		case twin >= 0:

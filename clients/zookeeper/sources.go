@@ -8,6 +8,8 @@ const (
 	manualPages     = "https://zookeeper.apache.org/doc/r3.9.3/"
 	consistencyPage = manualPages + "zookeeperInternals.html#sc_consistency"
 	unsafePage      = manualPages + "zookeeperAdmin.html#Unsafe+Options"
+	membersPage     = manualPages + "zookeeperReconfig.html"
+	restorePage     = manualPages + "zookeeperSnapshotAndRestore.html"
 	sessionsPage    = manualPages + "zookeeperProgrammers.html#ch_zkSessions"
 )
 

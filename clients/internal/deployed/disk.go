@@ -59,6 +59,7 @@ func whyVolatile(folder string) string {
 func (p *Program) noteVolatile(f Folder) {
 	m, isMounted := p.mountOf(f.Path)
 	place := cmp.Or(f.At, p.At)
+	p.endsWithPod = p.endsWithPod || p.Pod != nil && (!isMounted || m.Volatile == inEmptyDir)
 	switch {
 	case isMounted && m.Volatile != "":
 		p.volatile = fmt.Sprintf("The data folder %s is in %s (%s).", f.Path, m.Volatile, m.At.Place())
@@ -106,10 +107,18 @@ func (p *Program) Container(name string, folders []Folder, empty ...string) clus
 	return c
 }
 
-const volatileFolder = "volatile-folder"
+const (
+	volatileFolder = "volatile-folder"
+	inEmptyDir     = "an emptyDir, which ends with its pod"
+)
 
 // NoteVolatile gives a deployment the situation in which its servers lose their data, if their folders do not last.
 func NoteVolatile(d *conffile.Deployment, servers []*Program) {
+	d.EndsWithPod = slices.ContainsFunc(servers, func(p *Program) bool { return p.endsWithPod })
+	remedy := "The data need a durable folder, and a server that starts on a new folder has none of them."
+	if d.EndsWithPod {
+		remedy = "The data need a persistent volume. Stopping a pod deletes them, and so does a change of its manifest."
+	}
 	for _, p := range servers {
 		if p.volatile == "" {
 			continue
@@ -117,8 +126,7 @@ func NoteVolatile(d *conffile.Deployment, servers []*Program) {
 		d.Reboot.Fault = "erase"
 		d.Flaws = append(d.Flaws, conffile.Flaw{
 			Name: volatileFolder, Harms: conffile.Damages(), Situations: []string{conffile.RebootEmpties}, Text: p.volatile,
-			Remedy: "Move the data to a durable folder or a persistent volume. Stop one node at a time, copy its files, and start it " +
-				"again. A node that starts without its files has lost them.",
+			Remedy: remedy + conffile.NoSteps(d.RestorePage),
 		})
 		return
 	}

@@ -9,7 +9,8 @@ import (
 // This file has the flaws that the files of all systems can have.
 
 // TooFewVoters returns the flaw of two voters, or none. `who` names them in the plural, and `lines` list them.
-func TooFewVoters(count int, who string, lines conffile.Lines) []conffile.Flaw {
+// page is the vendor's one on adding members.
+func TooFewVoters(count int, who string, lines conffile.Lines, page string) []conffile.Flaw {
 	if count != 2 {
 		return nil
 	}
@@ -20,7 +21,7 @@ func TooFewVoters(count int, who string, lines conffile.Lines) []conffile.Flaw {
 	return []conffile.Flaw{{
 		Name: "two-voters", Harms: []conffile.Damage{conffile.NoFailover, conffile.LongOutage, conffile.LostRedundancy},
 		Text:   text + ". The majority of two is two, so one alone can elect no leader.",
-		Remedy: "Add a third one that votes, on a third machine. No timer helps.",
+		Remedy: "They need a third one that votes, on a third machine. No timer helps." + conffile.NoSteps(page),
 	}}
 }
 

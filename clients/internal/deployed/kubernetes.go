@@ -280,7 +280,7 @@ func (n *Node) mount(s *Start, r replica, at located[volumeMount]) {
 	}
 	switch {
 	case !v.EmptyDir.IsZero():
-		own.Volatile = "an emptyDir, which ends with its pod"
+		own.Volatile = inEmptyDir
 	case v.HostPath.Path != "":
 		own.Source, own.Volatile = path.Join("/host", v.HostPath.Path, m.SubPath), whyVolatile(v.HostPath.Path)
 	}

@@ -47,6 +47,8 @@ type Program struct {
 	changes []conffile.Change
 	// volatile says why a data folder loses its files, or is "".
 	volatile string
+	// endsWithPod is set if such a folder is deleted with the pod.
+	endsWithPod bool
 }
 
 // NewProgram returns a program without settings.

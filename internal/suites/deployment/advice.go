@@ -66,7 +66,7 @@ func Advise(ctx context.Context, lab examine.Lab, c Case, limits Limits) (_ exam
 	defer cancel()
 	err = a.experiment(limited)
 	if errors.Is(err, clients.ErrUnchanged) {
-		return untriedRecord(c, a.tried[len(a.tried)-1].Lines), nil
+		return untriedRecord(c, *a.system.Config.Deployment, a.tried[len(a.tried)-1].Lines), nil
 	}
 	if err != nil && limited.Err() == nil {
 		return examine.Record{}, err

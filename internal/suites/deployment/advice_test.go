@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -141,5 +142,35 @@ func TestOnlyWhatExperimentsHaveShownIsAdvised(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestStepsThatWereNotFollowedComeAfterABackup(t *testing.T) {
+	const backup = "First back up each running server with “redis-cli --rdb FILE”"
+	for _, rehearsed := range []error{errUnfinished, errNoData} {
+		if got := advice(t, documented, withLine("always", 0, 100), rehearsed); !strings.HasPrefix(got, backup) {
+			t.Errorf("%v: got %q", rehearsed, got)
+		}
+	}
+	s := Situation{subject: Subject{About: conffile.Deployment{Backup: "Back up."}}}
+	if got := s.Untried([]Risk{{Flaws: []conffile.Flaw{{Remedy: "Add a member."}}}}); got != "Back up. Add a member." {
+		t.Errorf("a remedy: got %q", got)
+	}
+}
+
+// Faultline's restarts keep the disks, but a new pod has a new emptyDir.
+func TestNoRestartIsAdvisedOrPassedIfTheDataEndWithThePod(t *testing.T) {
+	s := three(time.Second)
+	s.About.EndsWithPod, s.About.Backup, s.About.RestorePage = true, "Back up.", "https://vendor.example/restore"
+	s.About.Key = func(line string) string { return line }
+	a := &adviser{rate: &examine.Series{}}
+	a.system.Config.Deployment = &s.About
+	got := a.adviceFor(&trial{Edit: conffile.Edit{Lines: []string{"forceSync=yes"}}})
+	if !strings.HasPrefix(got, "Back up.") || !strings.Contains(got, s.About.RestorePage) || strings.Contains(got, "restart") {
+		t.Errorf("got %q", got)
+	}
+	all := s.Situations()
+	if all[slices.IndexFunc(all, func(s Situation) bool { return s.Name == conffile.RollingRestart })].Impossible == "" {
+		t.Error("the rolling restart is tested with the data of the old pods")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/explain/examine"
 	"github.com/faultline-dev/faultline/internal/explain/findings"
@@ -33,7 +34,7 @@ func (a *adviser) conclude() (s experiments.Summary) {
 	case rejected != nil:
 		s.Advice = strings.Join(rejected, " ")
 	case remediesOf(a.worst()) != "":
-		s.Advice = remediesOf(a.worst())
+		s.Advice = afterBackup(*a.system.Config.Deployment, remediesOf(a.worst()))
 	case a.rate.Tries >= repeatsMax && a.rate.Hits() == 0:
 		s.Advice = "It did not show again, so no setting could be tested."
 	case a.isExhausted():
@@ -55,6 +56,7 @@ func (a *adviser) adviceFor(t *trial) string {
 	written.Lines = asServicesNeed(a.system.Startup.Compose, t.Lines)
 	sentences := []string{about.StepsFor(t.Edit), describe(written, about), effect}
 	switch {
+	case about.EndsWithPod: // the rehearsal has kept the disks, so it says nothing about pods
 	case t.rehearsed == nil:
 		sentences = append(sentences, fmt.Sprintf("Faultline followed these steps on running servers, and restarted them: all %d keys were left.", rehearsalKeys))
 	case errors.Is(t.rehearsed, errUnfinished):
@@ -63,7 +65,17 @@ func (a *adviser) adviceFor(t *trial) string {
 	if about.Price != nil {
 		sentences = append(sentences, about.Price(t.Edit))
 	}
-	return strings.TrimSpace(strings.Join(sentences, " "))
+	advice := strings.TrimSpace(strings.Join(sentences, " "))
+	keepsDisks := !about.EndsWithPod && a.system.Startup.Compose == nil // a new container may get new volumes
+	if t.rehearsed == nil && keepsDisks {
+		return advice
+	}
+	return afterBackup(about, advice)
+}
+
+// afterBackup puts a backup before an advice, since only a rehearsal shows that an advice keeps the data.
+func afterBackup(about conffile.Deployment, advice string) string {
+	return strings.TrimSpace(about.Backup + " " + advice)
 }
 
 // isExhausted reports whether the damage has shown in spite of each change that could be tried.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/explain/examine"
 	"github.com/faultline-dev/faultline/internal/run/job"
@@ -41,9 +42,9 @@ func refusesLines(c Case, j job.Job, failed error) bool {
 }
 
 // untriedRecord returns the result of a case whose fix cannot be tried.
-func untriedRecord(c Case, fix []string) examine.Record {
+func untriedRecord(c Case, about conffile.Deployment, fix []string) examine.Record {
 	record := examine.Record{From: filepath.Base(c.From.Folder), Trials: []examine.Attempt{}}
 	record.Summary.Advice = "Faultline cannot change the settings of these services, so it has not tested " + quoted(fix) +
-		". Put that into your Compose file or your image, and run the suite again."
+		". Put that into a copy of your Compose file or your image, and run the suite with the copy." + conffile.NoSteps(about.RestorePage)
 	return record
 }

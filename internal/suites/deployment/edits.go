@@ -124,13 +124,14 @@ func quoted(lines []string) string {
 func (s Situation) Untried(risks []Risk) string {
 	about := s.subject.About
 	if remedies := remediesOf(risks); remedies != "" {
-		return remedies
+		return afterBackup(about, remedies)
 	}
 	edits := editsFor(risks, about, s.subject.Documented)
 	if edits == nil {
 		return ""
 	}
-	return fmt.Sprintf("This may help, but faultline has not tried it. %s %s", about.StepsFor(edits[0]), describe(edits[0], about))
+	steps := afterBackup(about, about.StepsFor(edits[0]))
+	return fmt.Sprintf("This may help, but faultline has not tried it. %s %s", steps, describe(edits[0], about))
 }
 
 // remediesOf returns what the flaws of some risks advise, apart from changes that can be tried.

@@ -251,6 +251,9 @@ func cued(cue conffile.Cue, situations ...Situation) []Situation {
 
 // rollingRestart shuts each server down and starts it again, and waits for all nodes before the next.
 func (s Subject) rollingRestart() Situation {
+	if s.About.EndsWithPod {
+		return Situation{Name: conffile.RollingRestart, Impossible: "each new pod would start without its data, but faultline's restart keeps them"}
+	}
 	var rounds []string
 	for _, node := range s.Servers {
 		rounds = append(rounds, fmt.Sprintf("{away: [%s], fault: stop, end: at-once, for: 200ms}", node), "{for: 2s}")
