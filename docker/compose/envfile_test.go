@@ -50,3 +50,20 @@ func TestARawEnvFileKeepsItsValues(t *testing.T) {
 		"db.env", "\ufeff# comment\r\nPASSWORD=\"a$b\"\r\n\r\nFAULTLINE_TEST_TOKEN\r\nFAULTLINE_TEST_UNSET\r\n")
 	same(t, "variables", p.Named("db").Env, map[string]string{"PASSWORD": `"a$b"`, "FAULTLINE_TEST_TOKEN": "inherited"})
 }
+
+func TestADollarInAComposeFileShowsNoPartOfAPassword(t *testing.T) {
+	service := func(password string) string {
+		return "services:\n  db:\n    image: db\n    command: redis-server --requirepass " + password
+	}
+	for _, password := range []string{"ab$hunter2", "$hunter2", "AB$HUNTER2", "ab${hunter2}"} {
+		p := load(t, clients.Compose{}, service(password))
+		wantNotes(t, p, "compose.yaml:4 uses a variable that is not set")
+		if shown := strings.Join(p.Notes, "\n"); strings.Contains(strings.ToLower(shown), "hunter") {
+			t.Errorf("a part of %s is shown:\n%s", password, shown)
+		}
+	}
+	_, err := Load(t.Context(), clients.Compose{Files: []string{write(t, service("ab${hunter2"))}}, nil, 6379)
+	if err == nil || strings.Contains(err.Error(), "hunter2") || !strings.Contains(err.Error(), "services.db.command") {
+		t.Errorf("an unclosed variable: %v", err)
+	}
+}

@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -137,11 +138,34 @@ func (src *source) substitute(text string, lookup template.Mapping) (string, err
 		if set {
 			src.remember(name, value)
 		} else if withoutDefault(name).MatchString(strings.ReplaceAll(text, "$$", "")) {
-			src.notes.add("the variable "+name+" is not set, so it is empty", "")
+			src.notes.add(src.describeUnset(text, name), "")
 		}
 		return value, set
 	}
-	return template.SubstituteWithOptions(text, remember, template.WithoutLogging)
+	replaced, err := template.SubstituteWithOptions(text, remember, template.WithoutLogging)
+	if _, ok := errors.AsType[*template.InvalidTemplateError](err); ok { // compose-go would print the whole text
+		return "", errors.New("a $ begins no valid variable; write $$ for a dollar sign")
+	}
+	return replaced, err
+}
+
+// usualVariable matches a variable in braces whose name is in upper case.
+var usualVariable = regexp.MustCompile(`^\$\{[A-Z][A-Z\d_]*\}$`)
+
+// describeUnset returns the note for a variable in a text that is not set. It names only a variable in the usual form,
+// since any other may be the part of a password after a $.
+func (src *source) describeUnset(text, name string) string {
+	use := withoutDefault(name)
+	if usualVariable.MatchString(use.FindString(text)) {
+		return "the variable " + name + " is not set, so it is empty"
+	}
+	place := "a Compose file"
+	for _, f := range src.files {
+		if at := use.FindIndex(f.Content); at != nil {
+			place = fmt.Sprintf("%s:%d", filepath.Base(f.Filename), 1+bytes.Count(f.Content[:at[0]], []byte("\n")))
+		}
+	}
+	return place + " uses a variable that is not set, so it is empty; write $$ for a dollar sign"
 }
 
 // withoutDefault matches $NAME and ${NAME}.
