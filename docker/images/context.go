@@ -17,6 +17,7 @@ import (
 	"github.com/moby/patternmatcher/ignorefile"
 
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/base/secrets"
 	"github.com/faultline-dev/faultline/internal/base/tarball"
 )
 
@@ -32,13 +33,14 @@ type Context struct {
 const contextDockerfile = ".faultline.Dockerfile"
 
 // BuildContext builds an image from a folder, unless the engine has it, and returns its name. The
-// name is a hash of the input, so the user's own images keep theirs.
+// name is a hash of the input, so the user's own images keep theirs. Results show the name, and the
+// files and arguments may have passwords, so the hash is a slow one.
 func (b Builder) BuildContext(ctx context.Context, c Context) (string, error) {
 	hash := sha256.New()
 	if err := errors.Join(json.NewEncoder(hash).Encode(c), c.pack(hash)); err != nil {
 		return "", badinput.Errorf("images: cannot read the build context %s: %w", c.Context, err)
 	}
-	key := fmt.Sprintf("%.5x", hash.Sum(nil))
+	key := fmt.Sprintf("%.10s", secrets.SlowDigest(string(hash.Sum(nil)), contextDockerfile))
 	tag := prefix + "compose:build-" + key
 	if ok, err := b.has(ctx, tag); ok || err != nil {
 		return tag, err

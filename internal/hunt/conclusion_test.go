@@ -166,8 +166,8 @@ func TestAHuntThatWasKilledIsUnknown(t *testing.T) {
 		t.Fatal(err, s.Conclusion)
 	}
 	for journal, want := range map[string]string{
-		string(text[:len(text)-5]):                                   "interrupted",
-		strings.Replace(string(text), `"format":8`, `"format":9`, 1): "a newer faultline wrote it",
+		string(text[:len(text)-5]):                                    "interrupted",
+		strings.Replace(string(text), `"format":9`, `"format":99`, 1): "a newer faultline wrote it",
 	} {
 		if err := os.WriteFile(name, []byte(journal), 0o600); err != nil {
 			t.Fatal(err)

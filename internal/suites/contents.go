@@ -38,7 +38,7 @@ func (j *Journal) ReadContents(ctx context.Context, lab faultline.Lab, outputs .
 		s := spec.ContentsOf(resolved.Test(), system, resolved.Environment())
 		s.Version, s.Results = resolved.Record().Version, ignored
 		key := fmt.Sprintf("%q", []any{
-			system.Name, system.File.Path, s.On.Name, s.Options, s.Version, s.Client, s.ClientDir, s.Images, s.Files,
+			system.Name, system.File.Path, s.On.Name, s.Options, s.Version, s.Client, s.ClientDir, s.Hidden, s.Images, s.Files,
 		})
 		if _, isRead := read[key]; !isRead {
 			read[key] = contents.Read(ctx, s)

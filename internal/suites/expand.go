@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/clients/systemfile"
+	"github.com/faultline-dev/faultline/internal/base/secrets"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 )
@@ -79,7 +80,7 @@ func (p *reader) add(n *yaml.Node, e entry, cell map[string]string) error {
 	}
 	maps.Copy(flags, e.flags)
 	maps.Copy(flags, cell)
-	c := Case{Pos: p.Pos(n), Of: 1, Need: 1, Expect: Expect{Verdict: checker.Valid}, Name: caseName(e, flags, cell)}
+	c := Case{Pos: p.Pos(n), Of: 1, Need: 1, Expect: Expect{Verdict: checker.Valid}, Name: caseName(e, flags, p.withoutSecrets(cell))}
 	layers := []entry{p.defaults, e} // each one overrides those before it
 	c.standard = p.s.Compare && !choosesItsTest(flags)
 	if c.standard {
@@ -136,6 +137,7 @@ func (p *reader) add(n *yaml.Node, e entry, cell map[string]string) error {
 	if dir := c.Test.Options[spec.ClientDir]; c.Test.Client != "" && !filepath.IsAbs(dir) {
 		c.Test.Options[spec.ClientDir] = filepath.Join(filepath.Dir(string(p.File)), dir)
 	}
+	c.Test = spec.WithHiddenClient(c.Test, &secrets.Set{})
 	if at, twice := p.names[c.Name]; twice {
 		return p.Errorf(n, "the name %q is already used at %s; give this run another name", c.Name, at)
 	}
@@ -146,6 +148,15 @@ func (p *reader) add(n *yaml.Node, e entry, cell map[string]string) error {
 		return p.Errorf(n, "the suite has more than %d runs", maxRuns)
 	}
 	return p.checkDuties(n, c)
+}
+
+// withoutSecrets returns a cell of a matrix with stand-ins, since its values become a part of the case's name.
+func (p *reader) withoutSecrets(cell map[string]string) map[string]string {
+	shown := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(cell)) {
+		shown[name] = p.hidden.Marked(cell[name])
+	}
+	return shown
 }
 
 // nearby returns the path of a file beside the suite. If there is none, the name stays relative to the working folder.

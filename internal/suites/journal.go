@@ -62,8 +62,8 @@ type entryLine struct {
 	Outcome
 }
 
-// journalFormat is 8 since it embeds results of format 7.
-const journalFormat = 8
+// journalFormat is 9 since its contents have one slow digest of all files.
+const journalFormat = 9
 
 // fingerprint returns a hash of the case's name and test configuration. The expected result is not
 // included.

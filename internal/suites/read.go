@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/internal/base/secrets"
 	"github.com/faultline-dev/faultline/internal/base/strictyaml"
 )
 
@@ -68,6 +69,7 @@ type reader struct {
 	// at has the first position of each flag with each of its values.
 	at      map[[2]string]*yaml.Node
 	unknown map[*Expect][]unknownAnomaly
+	hidden  secrets.Set // the secrets in the names of cases
 }
 
 const maxWarnings = 20

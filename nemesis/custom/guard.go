@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/secrets"
 	"github.com/faultline-dev/faultline/internal/base/subprocess"
 )
 
@@ -122,7 +123,8 @@ func (o Orders) revertAlone(ctx context.Context, reverted bool, log io.Writer) e
 		}
 		_ = rt.Sleep(ctx, pause)
 	}
-	err := fmt.Errorf("guard: cannot revert a fault: %s; run this command yourself in the folder %s: %s", last.problem(), o.Folder, strings.Join(o.Revert, " "))
+	command := new(secrets.Set).Marked(strings.Join(o.Revert, " "))
+	err := fmt.Errorf("guard: cannot revert a fault: %s; run this command yourself in the folder %s: %s", last.problem(), o.Folder, command)
 	fmt.Fprintln(log, err)
 	return err
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/base/secrets"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/reports/crosscheck"
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -36,7 +37,9 @@ func (o Options) learn(ctx context.Context, folder *rundir.Folder) (_ declared.P
 	driver := clientprogram.NewDriver(system, clientprogram.Settings{Workload: declared.Workload})
 	program, stop, err := driver.Judge(ctx, t.Options)
 	if err != nil {
-		return program, nil, badinput.Errorf("--client: %w", err)
+		hidden := &secrets.Set{}
+		hidden.Marked(o.Client)
+		return program, nil, badinput.Errorf("--client: %w", hidden.Error(err))
 	}
 	return program, stop, nil
 }

@@ -17,7 +17,7 @@ const (
 	// SuiteReport is the format of suite.json, and of each result that `suite --json` prints.
 	SuiteReport = 4
 	// Hunt is the format of hunt.jsonl and hunt.json.
-	Hunt = 8
+	Hunt = 9
 	// SystemFile is the format of system files, and of the files for --faults, which are a part of one.
 	SystemFile = 1
 )

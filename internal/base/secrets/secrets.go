@@ -54,6 +54,13 @@ func (s *Set) Clone() *Set {
 	}
 }
 
+// Len returns the number of hidden values.
+func (s *Set) Len() int {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return len(s.standIns)
+}
+
 // Secret hides a whole value, whatever it looks like, and returns its stand-in. name is its setting or variable, or "".
 func (s *Set) Secret(name, value string) string {
 	plain := unquote(strings.TrimSpace(value))

@@ -22,7 +22,7 @@ const (
 	JournalFile = "hunt.jsonl"
 	// Format is that of the journal and the summary. Format 1 has no cases and no classes.
 	// Format 2 has no gaps, no sightings and no sites. Format 4 has no contents, turns and omissions.
-	// The tests of format 5 have no binary.
+	// The tests of format 5 have no binary. Format 8 has a fast digest of each file.
 	Format = fileformat.Hunt
 	// journalMax limits the size of a journal that is read.
 	journalMax = 1 << 30

@@ -5,6 +5,7 @@ package contents
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/secrets"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -25,6 +27,8 @@ type Subject struct {
 	Version string
 	// Client is the command of a client program, which runs in ClientDir.
 	Client, ClientDir string
+	// Hidden has the real texts of the flags that a test shows with stand-ins.
+	Hidden []string
 	// Images and Files are further ones that the user has named. Empty names are ignored.
 	Images, Files []string
 	// Results are the files and folders in which faultline keeps results. They are no part of the subject.
@@ -33,7 +37,14 @@ type Subject struct {
 
 // Digests has a digest for each part of a subject, by a name such as "the file lock.py". The digest is ""
 // if the part cannot be read.
+//
+// Journals store them, and a fast digest of a file would let a reader guess a password in it. A slow one for each file
+// would take too long. So one slow digest of all files decides whether any has changed. The digest of a single file or
+// folder covers only modification times, and serves to name it.
 type Digests map[string]string
+
+// allFiles is the part with the contents of all files, and with the hidden values. It is sorted after the single files.
+const allFiles = "the text of a file or of a password"
 
 // OwnExecutable is the part that has the bundled stores.
 const OwnExecutable = "faultline's own executable"
@@ -43,6 +54,8 @@ type Contents struct {
 	Digests Digests
 
 	subject Subject
+	// files has the fast digests of the files' contents, which must never be stored.
+	files Digests
 	// newest is the file that was modified last, at the time modified.
 	newest   string
 	modified time.Time
@@ -67,7 +80,10 @@ func Read(ctx context.Context, s Subject) Contents {
 	for _, name := range s.Files {
 		r.named(name, ".")
 	}
-	c := Contents{Digests: r.digests(), subject: s, newest: r.newest, modified: r.modified}
+	c := Contents{Digests: r.digests(r.times), files: r.digests(r.lines), subject: s, newest: r.newest, modified: r.modified}
+	if len(c.files)+len(s.Hidden) > 0 {
+		c.Digests[allFiles] = secrets.SlowDigest(fmt.Sprintf("%q %q", c.files, s.Hidden), system.Name)
+	}
 	bundled := system.File.Path == "" && system.Process != nil && system.Startup.Program == ""
 	if bundled || system.Drivers.Program != nil && system.Drivers.Program.Serve != nil {
 		c.Digests[OwnExecutable] = executable()
@@ -76,7 +92,7 @@ func Read(ctx context.Context, s Subject) Contents {
 		c.Digests["the cluster that was already running"] = ""
 	}
 	if variables := s.variables(); len(variables) > 0 {
-		c.Digests[variablesPart] = digestOfVariables(variables, system.File.Source+s.Client)
+		c.Digests[variablesPart] = secrets.SlowDigest(fmt.Sprintf("%q", variables), system.File.Source+s.Client)
 	}
 	maps.Copy(c.Digests, s.images(ctx))
 	return c
@@ -189,13 +205,15 @@ func (c Contents) ModifiedAfter(at time.Time) string {
 // Differs returns why the subject may not be the one whose digests were recorded, such as "the file lock.py has
 // changed", or "" if it is.
 func (c Contents) Differs(recorded Digests) string {
+	current := c.likeRecorded(recorded)
 	both := Digests{}
 	maps.Copy(both, recorded)
-	maps.Copy(both, c.Digests)
+	maps.Copy(both, current)
 	unknown := ""
+	var written []string
 	for _, name := range slices.Sorted(maps.Keys(both)) {
 		before, had := recorded[name]
-		now, has := c.Digests[name]
+		now, has := current[name]
 		switch {
 		case had && before == "", has && now == "":
 			unknown = cmp.Or(unknown, "faultline cannot tell whether "+name+" has changed")
@@ -203,7 +221,14 @@ func (c Contents) Differs(recorded Digests) string {
 			return name + " is new"
 		case !has:
 			return name + " is gone"
-		case before != now:
+		case before == now:
+		case c.files[name] != "" && current[allFiles] != "": // a checkout also writes the files that stay the same
+			written = append(written, name)
+		case name == allFiles && len(written) == 1:
+			return written[0] + " has changed"
+		case name == allFiles && len(written) > 1:
+			return written[0] + " or another file has changed"
+		default:
 			return name + " has changed"
 		}
 	}

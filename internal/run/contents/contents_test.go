@@ -86,7 +86,10 @@ func TestASystemFileHasItsFilesAndImages(t *testing.T) {
 		return map[string]string{names[0]: ids[names[0]]}, nil
 	}
 	read := func(nodes string, on clients.Environment) contents.Contents {
-		write(t, "store.yaml", "name: store\nnodes: {"+nodes+", "+client)
+		text := "name: store\nnodes: {" + nodes + ", " + client
+		if old, _ := os.ReadFile("store.yaml"); string(old) != text {
+			write(t, "store.yaml", text)
+		}
 		system, err := systemfile.Open("./store.yaml")
 		if err != nil {
 			t.Fatal(err)

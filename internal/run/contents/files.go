@@ -24,8 +24,9 @@ const (
 
 // A reader makes the digests of files. Each entry of a folder is a part, so that a message can name it.
 type reader struct {
-	// lines has, for each part, a line for each of its files. unread has the parts with a file that could not be read.
-	lines  map[string][]string
+	// lines has, for each part, a line with the digest of each of its files, and times one with its modification time.
+	lines, times map[string][]string
+	// unread has the parts with a file that could not be read.
 	unread map[string]bool
 	// seen has the real paths of the files and folders that need no further visit.
 	seen         map[string]bool
@@ -35,7 +36,7 @@ type reader struct {
 }
 
 func newReader(results []string) *reader {
-	r := &reader{lines: map[string][]string{}, unread: map[string]bool{}, seen: map[string]bool{}}
+	r := &reader{lines: map[string][]string{}, times: map[string][]string{}, unread: map[string]bool{}, seen: map[string]bool{}}
 	for _, path := range results {
 		if path != "" && realPath(path) != realPath(".") {
 			r.seen[realPath(path)] = true
@@ -52,9 +53,10 @@ func realPath(path string) string {
 	return path
 }
 
-func (r *reader) digests() Digests {
+// digests returns a fast digest of the lines of each part.
+func (r *reader) digests(parts map[string][]string) Digests {
 	all := Digests{}
-	for part, lines := range r.lines {
+	for part, lines := range parts {
 		all[part] = fmt.Sprintf("%.12x", sha256.Sum256([]byte(strings.Join(lines, "\n"))))
 	}
 	for part := range r.unread {
@@ -197,6 +199,7 @@ func (r *reader) add(part, path string, info fs.FileInfo, onlySize bool) {
 		}
 	}
 	r.lines[part] = append(r.lines[part], fmt.Sprintf("%q %d %s", path, info.Size(), digest))
+	r.times[part] = append(r.times[part], fmt.Sprintf("%q %d", path, info.ModTime().UnixNano()))
 	if info.ModTime().After(r.modified) {
 		r.newest, r.modified = path, info.ModTime()
 	}

@@ -1,10 +1,6 @@
 package contents
 
 import (
-	"crypto/pbkdf2"
-	"crypto/sha256"
-	"encoding/hex"
-	"fmt"
 	"maps"
 	"os"
 	"regexp"
@@ -28,15 +24,4 @@ func (s Subject) variables() map[string]string {
 		maps.Copy(used, s.System.Startup.Compose.Variables)
 	}
 	return used
-}
-
-// digestOfVariables returns one digest for all variables. Journals store it and some values are passwords, so it is
-// made like a stored password. It is "" if that fails.
-func digestOfVariables(variables map[string]string, salt string) string {
-	const (
-		iterations = 600_000 // each guess then takes about a tenth of a second
-		size       = 12      // bytes, as for files
-	)
-	digest, _ := pbkdf2.Key(sha256.New, fmt.Sprintf("%q", variables), []byte(salt), iterations, size)
-	return hex.EncodeToString(digest)
 }

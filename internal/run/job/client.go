@@ -142,7 +142,7 @@ func (s setting) withFewPrograms(e *spec.Examined) setting {
 
 // replaceClient returns the system with the program of --client instead of its own client.
 func (s setting) replaceClient() (clients.System, error) {
-	system, command := s.system, s.test.Client
+	system := s.system
 	if s.on.Simulated || s.on.Creates != "" || s.test.Target != "" {
 		return system, fmt.Errorf("a program cannot run with --on %s; use --on docker, local or existing", s.on.Name)
 	}
@@ -153,7 +153,7 @@ func (s setting) replaceClient() (clients.System, error) {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return system, fmt.Errorf("--opt %s: %s is not a folder", spec.ClientDir, dir)
 	}
-	args := shell.Words(command)
+	args := shell.Words(spec.RealClient(s.test))
 	if len(args) == 0 {
 		return system, errors.New(`expected a command, like "python3 my_lock.py"`)
 	}
@@ -161,7 +161,7 @@ func (s setting) replaceClient() (clients.System, error) {
 		system.Drivers.Program = &clients.Program{Command: args, Dir: dir}
 	}
 	system.Promises.Ordered = nil
-	system.Guide.Driver, system.Guide.Requests = "", map[string]string{"": "Program: " + command}
+	system.Guide.Driver, system.Guide.Requests = "", map[string]string{"": "Program: " + s.test.Client}
 	return system, nil
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/build"
+	"github.com/faultline-dev/faultline/internal/base/secrets"
 	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -79,7 +80,7 @@ func Replay(parts spec.Parts, t spec.Test, folder string, warn func(string)) (_ 
 	if err := j.CanIntercept(); err != nil && plan.NeedsRequests() {
 		return Job{}, err
 	}
-	if old, err := f.Read(systemFile); err == nil && string(old) != j.system.File.Source && string(old) != j.storedSource() && warn != nil {
+	if old, err := f.Read(systemFile); err == nil && new(secrets.Set).Marked(string(old)) != j.storedSource() && warn != nil {
 		warn(fmt.Sprintf("%s has changed since this run; %s has a copy of the file that the run used", j.system.File.Path, filepath.Join(f.Path, systemFile)))
 	}
 	j.nemesis, j.drawn = recorded.Nemesis, recorded.Drawn

@@ -7,10 +7,10 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
-	"regexp"
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/secrets"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/rundir/experiments"
 	"github.com/faultline-dev/faultline/workloads"
@@ -176,10 +176,5 @@ func (j Job) WriteFiles(f *rundir.Folder) (err error) {
 	})
 }
 
-// passwordField matches the field "password" of a system file, in a block or in braces.
-var passwordField = regexp.MustCompile(`(?m)((?:^|[{,])\s*password:[ \t]*)("(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^\s,}]+)`)
-
-// storedSource returns the system file without the password of its client, since people send run folders to others.
-func (j Job) storedSource() string {
-	return passwordField.ReplaceAllString(j.system.File.Source, `$1"[removed]"`)
-}
+// storedSource returns the system file without its passwords, since people send run folders to others.
+func (j Job) storedSource() string { return new(secrets.Set).Marked(j.system.File.Source) }

@@ -14,9 +14,10 @@ import (
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
-// WithoutSecrets returns a test whose option config has stand-ins. Resolve does that too, so only code that stores or
-// prints a test without a job needs it.
+// WithoutSecrets returns a test whose option config and client command have stand-ins. Resolve does that too, so only
+// code that stores or prints a test without a job needs it.
 func WithoutSecrets(parts spec.Parts, t spec.Test) spec.Test {
+	t = spec.WithHiddenClient(t, &secrets.Set{})
 	config := t.Options[options.Config]
 	if spec.HiddenConfig(config, nil) == config {
 		return t
@@ -30,8 +31,20 @@ func WithoutSecrets(parts spec.Parts, t spec.Test) spec.Test {
 	return t
 }
 
-// withoutSecrets hides the values of a test's option config, and returns the subject whose system knows them.
+// withoutSecrets hides the secrets of a test, and returns the subject whose system knows them.
 func (s subject) withoutSecrets(t spec.Test) (subject, spec.Test) {
+	s, t = s.withHiddenConfig(t)
+	hidden := s.system.File.Secrets.Clone()
+	before := hidden.Len()
+	t = spec.WithHiddenClient(t, hidden)
+	hidden.Marked(s.system.File.Source) // the logs and the commands of the nodes can repeat its values
+	if hidden.Len() > before {
+		s.system.File.Secrets = hidden
+	}
+	return s, t
+}
+
+func (s subject) withHiddenConfig(t spec.Test) (subject, spec.Test) {
 	config := t.Options[options.Config]
 	isFilesOwn := s.system.File.Path != "" && (s.system.Startup.Compose == nil || s.system.Startup.Compose.Amend == nil) && spec.HasOption(s.system.Options, options.Config)
 	if config == "" || isFilesOwn {
@@ -47,9 +60,12 @@ func (s subject) withoutSecrets(t spec.Test) (subject, spec.Test) {
 // login matches the stand-ins of the passwords and accounts with which servers log in to each other.
 var login = regexp.MustCompile(`(?i)pass|auth\b|user`)
 
-// checkStandIns returns an error if the servers would get a stand-in, as in a command that a result has printed. Without
+// checkStandIns returns an error if a program would get a stand-in, as in a command that a result has printed. Without
 // files, the stand-in of a password works as well as the password, since equal ones stay equal.
 func (s subject) checkStandIns(t spec.Test) error {
+	if standIns := secrets.StandIns(spec.RealClient(t)); standIns != nil {
+		return fmt.Errorf("--client: %s stands for a value that faultline does not store; write the real value in its place", standIns[0])
+	}
 	hasFiles := t.Config != "" || s.system.Startup.Compose != nil
 	for _, standIn := range secrets.StandIns(spec.Revealed(t, s.system.File.Secrets).Options[options.Config]) {
 		if hasFiles || !login.MatchString(standIn) {
@@ -68,10 +84,11 @@ func checkRecordedPassword(t spec.Test, recorded rundir.Test) error {
 	return nil
 }
 
-// HideInArguments returns a command line with stand-ins in its option config.
+// HideInArguments returns a command line with stand-ins in its option config and its client command.
 func (j Job) HideInArguments(args []string) []string {
 	args = slices.Clone(args)
 	for i, arg := range args {
+		args[i] = strings.Replace(arg, spec.RealClient(j.test), j.test.Client, 1)
 		if flag, config, found := strings.Cut(arg, options.Config+"="); found && (flag == "" || flag == "--opt=") {
 			args[i] = flag + options.Config + "=" + spec.HiddenConfig(config, j.system.File.Secrets)
 		}

@@ -9,8 +9,32 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// The option config can have secrets, but a test is stored and printed in many places. So the option has stand-ins, and
-// the test keeps the real lines in a field that no file and no command shows.
+// The option config and the command of a client can have secrets, but a test is stored and printed in many places. So
+// both have stand-ins, and the test keeps the real lines in a field that no file and no command shows.
+
+// WithHiddenClient returns a test whose client command has stand-ins, and adds their values to a set.
+func WithHiddenClient(t Test, hidden *secrets.Set) Test {
+	command := RealClient(t)
+	if t.Client = hidden.Marked(command); t.Client != command {
+		t.realLines = maps.Collect(maps.All(t.realLines))
+		t.realLines[t.Client] = command
+	}
+	return t
+}
+
+// RealClient returns the command that starts the client program of a test.
+func RealClient(t Test) string { return cmp.Or(t.realLines[t.Client], t.Client) }
+
+// hiddenTexts returns the real texts of the flags that have stand-ins.
+func hiddenTexts(t Test) (texts []string) {
+	if command := RealClient(t); command != t.Client {
+		texts = append(texts, command)
+	}
+	if config := Revealed(t, nil).Options[options.Config]; config != t.Options[options.Config] {
+		texts = append(texts, config)
+	}
+	return texts
+}
 
 // Hidden returns a test whose option config has stand-ins, and adds their values to a set. If that has the values of the
 // user's files, an equal password gets the same stand-in.

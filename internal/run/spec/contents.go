@@ -16,7 +16,7 @@ func ContentsOf(t Test, system clients.System, on clients.Environment) contents.
 	}
 	return contents.Subject{
 		System: system, On: on, Options: Subset(system.Options, t.Options), Version: t.Version,
-		Client: t.Client, ClientDir: t.Options[ClientDir],
+		Client: RealClient(t), ClientDir: t.Options[ClientDir], Hidden: hiddenTexts(t),
 		Images: []string{t.Image, t.Options[ClientImage]},
 		Files:  slices.Concat(build, []string{t.Plan, t.FaultFile}, conffile.Paths(t.Config)),
 	}

@@ -62,7 +62,8 @@ type Test struct { //nolint:recvcheck // Fields sets the fields
 	Options map[string]string
 	Seed    uint64 // determines all random choices; see WithSeed for the seed 0
 
-	// realLines has the lines of the option config that the user gave, by their texts with stand-ins. It never changes.
+	// realLines has the client command and the lines of the option config that the user gave, by their texts with
+	// stand-ins. It never changes.
 	realLines map[string]string
 	// zeroSeed is true if WithSeed has set the seed 0.
 	zeroSeed bool
