@@ -48,8 +48,8 @@ func settingsOf(services []clients.Service) func(context.Context, clients.Target
 func notStandalone(ctx context.Context, nodes []clients.Target) error {
 	for _, t := range nodes {
 		if mode, _ := srvrField(ctx, t.Cluster, t.Node, "Mode: "); mode == "standalone" {
-			return fmt.Errorf("%w: %s runs standalone, so the servers do not form one cluster; list all of them in the "+
-				"configuration of each, with lines such as server.1=%[2]s:2888:3888, or in ZOO_SERVERS", clients.ErrMisconfigured, t.Node.Name)
+			return fmt.Errorf("%w: %s runs standalone, so the servers do not form one cluster: no lines such as server.1=%[2]s:2888:3888 "+
+				"and no ZOO_SERVERS name the others. Adding these to servers that hold data can lose the data", clients.ErrMisconfigured, t.Node.Name)
 		}
 	}
 	return nil

@@ -2,8 +2,10 @@ package suites
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline"
@@ -122,6 +124,19 @@ func ForDeployment(ctx context.Context, lab faultline.Lab, t faultline.Test, tol
 		s.Cases = append(s.Cases, Case{Name: situation.Name, Pos: name, Test: situation.Test, Of: 1, Need: 1, Retries: 1, Expect: expect})
 	}
 	return s, nil
+}
+
+// WhyUntested returns why a deployment has no case for a situation with a text in its name, or "".
+func (s Suite) WhyUntested(text string) string {
+	if s.survey == nil {
+		return ""
+	}
+	for _, situation := range s.survey.situations {
+		if situation.Impossible != "" && strings.Contains(situation.Name, text) {
+			return fmt.Sprintf("%q cannot be tested: %s", situation.Name, situation.Impossible)
+		}
+	}
+	return ""
 }
 
 func partsOf(lab faultline.Lab) spec.Parts {

@@ -205,6 +205,9 @@ func readSuites(env *Env, f *suiteFlags, paths []string) ([]suites.Suite, error)
 func casesNamed(s suites.Suite, texts []string) ([]suites.Case, error) {
 	for _, text := range texts {
 		if !slices.ContainsFunc(s.Cases, func(c suites.Case) bool { return strings.Contains(c.Name, text) }) {
+			if why := s.WhyUntested(text); why != "" {
+				return nil, fmt.Errorf("%s: %s; omit that --case", s.File, why)
+			}
 			return nil, fmt.Errorf("%s: no case has %q in its name; --dry-run without --case lists them", s.File, text)
 		}
 	}

@@ -107,6 +107,7 @@ func TestASystemFileHasItsFilesAndImages(t *testing.T) {
 	before := read(process, clients.Environment{}).Digests
 	expect(read(process, clients.Environment{}), before, "")
 	expect(read(process+", env: {A: b}", clients.Environment{}), before, "the file store.yaml has changed")
+	before = read(process, clients.Environment{}).Digests
 	write(t, "lib/util.py", "new")
 	expect(read(process, clients.Environment{}), before, "the folder lib has changed")
 
