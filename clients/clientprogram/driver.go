@@ -141,7 +141,7 @@ func (d *Driver) Learn(ctx context.Context, o options.Values, c cluster.Cluster)
 	if err != nil {
 		err = fmt.Errorf("%s: %w%s", cmp.Or(d.system.File.Path, "--client"), err, d.uncopied())
 	}
-	return err
+	return d.system.File.Secrets.Error(err)
 }
 
 func (d *Driver) learn(ctx context.Context, o options.Values, c cluster.Cluster) error {
@@ -338,7 +338,7 @@ func optionsIn(o options.Values) func(name, field string) (string, error) {
 func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values, g *gateway.Gateway, hosts []gateway.Host, log io.Writer) (*program, error) {
 	args, dir, stderr := d.system.Drivers.Program.Command, d.system.Drivers.Program.Dir, &subprocess.Tail{}
 	if d.system.Drivers.Program.Serve != nil {
-		return newProgram(serve(d.system.Drivers.Program, g), stderr, log), nil
+		return newProgram(serve(d.system.Drivers.Program, g), stderr, log, d.system.File.Secrets), nil
 	}
 	var err error
 	if d.system.File.Path != "" {
@@ -361,7 +361,7 @@ func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values,
 		if err != nil {
 			return nil, err
 		}
-		return newProgram(p, stderr, log), nil
+		return newProgram(p, stderr, log, d.system.File.Secrets), nil
 	}
 	path := args[0]
 	if strings.Contains(path, "/") && !filepath.IsAbs(path) {
@@ -383,7 +383,7 @@ func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values,
 	case err != nil:
 		return nil, err
 	}
-	return newProgram(p, stderr, log), nil
+	return newProgram(p, stderr, log, d.system.File.Secrets), nil
 }
 
 // storeEnv returns the environment variables with which drivers can connect to the stores.

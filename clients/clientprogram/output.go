@@ -41,7 +41,7 @@ func (p *program) divert(line []byte) (taken bool) {
 		}
 	case len(bytes.TrimSpace(line)) > 0:
 		fmt.Fprintf(p.log, "%s\n", line)
-		p.printed.Store(new(excerpt(line)))
+		p.printed.Store(new(excerpt([]byte(p.hidden.Hide(string(line))))))
 	}
 	return true
 }

@@ -228,7 +228,7 @@ func (s *seat) start(l *instance, t clients.Target) error {
 	}
 	switch line, err := l.program.Receive(ctx); {
 	case errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf(`the client program did not connect and print {"ready":true} within %v, %d times --opt client-start%s`, crowded*d.settings.Start, crowded, words(l.program.stderr))
+		return fmt.Errorf(`the client program did not connect and print {"ready":true} within %v, %d times --opt client-start%s`, crowded*d.settings.Start, crowded, d.system.File.Secrets.Hide(words(l.program.stderr)))
 	case err != nil && s.hasErred.Load(): // its first connection has worked, so this is no bug in the program
 		return errors.New("the client program cannot connect again")
 	case err != nil:

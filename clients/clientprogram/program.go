@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/secrets"
 	"github.com/faultline-dev/faultline/internal/base/subprocess"
 )
 
@@ -55,6 +56,8 @@ type program struct {
 	log     io.Writer
 	printed atomic.Pointer[string]
 	stacks  chan stack
+	// hidden has the secrets of the program's command, which its output can repeat.
+	hidden *secrets.Set
 	// longest limits a line.
 	longest atomic.Int64
 
@@ -66,9 +69,9 @@ type program struct {
 	tooLong bool
 }
 
-func newProgram(process cluster.ClientProcess, stderr *subprocess.Tail, log io.Writer) *program {
+func newProgram(process cluster.ClientProcess, stderr *subprocess.Tail, log io.Writer, hidden *secrets.Set) *program {
 	p := &program{ClientProcess: process, stderr: stderr, lines: make(chan []byte, 1), closed: make(chan struct{}), lost: map[string]time.Time{}}
-	p.log, p.stacks = log, make(chan stack, stackLooks)
+	p.log, p.stacks, p.hidden = log, make(chan stack, stackLooks), hidden
 	p.close = sync.OnceValue(func() error {
 		p.mu.Lock()
 		p.killed, p.ended = !p.ended, true
@@ -197,9 +200,9 @@ func (p *program) explain() error {
 		return &ProgramError{Err: fmt.Errorf("the client program printed a line of more than %d bytes", p.longest.Load())}
 	}
 	if exit := p.Exit(); exit != "" {
-		return &ProgramError{Err: fmt.Errorf("the client program ended (%s)%s", exit, p.misprint()+words(p.stderr))}
+		return &ProgramError{Err: fmt.Errorf("the client program ended (%s)%s", exit, p.misprint()+p.hidden.Hide(words(p.stderr)))}
 	}
-	return &ProgramError{Err: fmt.Errorf("the client program closed its input or output%s", p.misprint()+words(p.stderr))}
+	return &ProgramError{Err: fmt.Errorf("the client program closed its input or output%s", p.misprint()+p.hidden.Hide(words(p.stderr)))}
 }
 
 // Close implements Pipe. It kills the program.

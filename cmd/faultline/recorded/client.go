@@ -34,12 +34,12 @@ func (o Options) learn(ctx context.Context, folder *rundir.Folder) (_ declared.P
 	t, _ := folder.Test() // a plain history has no options
 	system := clients.System{Name: "the history", Drivers: clients.Drivers{Program: &clients.Program{Command: command}}}
 	system.Ports = []cluster.Port{{Name: "client"}}
+	system.File.Secrets = &secrets.Set{}
+	system.File.Secrets.Marked(o.Client)
 	driver := clientprogram.NewDriver(system, clientprogram.Settings{Workload: declared.Workload})
 	program, stop, err := driver.Judge(ctx, t.Options)
 	if err != nil {
-		hidden := &secrets.Set{}
-		hidden.Marked(o.Client)
-		return program, nil, badinput.Errorf("--client: %w", hidden.Error(err))
+		return program, nil, badinput.Errorf("--client: %w", err)
 	}
 	return program, stop, nil
 }
