@@ -35,10 +35,12 @@ const (
 	rivals = 4
 	// restarts also requires that a lock is held across a restart in which the servers may lose it.
 	restarts = 5
+	// substantial also requires more than a handful of successes during faults.
+	substantial = 6
 )
 
 // Current returns the version under which runs are recorded.
-func Current() int { return restarts }
+func Current() int { return substantial }
 
 // Options specify what a run must have exercised. They are stored in test.json.
 type Options struct {
@@ -81,6 +83,8 @@ type Options struct {
 	// LossyRestart and LossyPowerCut are set if the servers may lose a lock in such a fault.
 	LossyRestart  bool `json:"-"`
 	LossyPowerCut bool `json:"-"`
+	// Failover is how long the system may be unavailable after it has lost its leader, or 0 if that is unknown.
+	Failover time.Duration `json:"-"`
 	// RateLimited says that the run's rate kept the clients from working faster. It affects only the advice.
 	RateLimited bool `json:"-"`
 }

@@ -53,6 +53,9 @@ func (m *measure) faults() {
 			}
 		}
 	}
+	if effective > 0 && m.since(substantial) {
+		m.substance()
+	}
 }
 
 // fault requires that a requested fault started, took effect while clients worked, and was
@@ -143,7 +146,7 @@ func (m *measure) duringFaults(kinds ...string) {
 		}
 		_, all := m.count("", s.Start, s.End)
 		worked = worked || all > 0 || m.waited(s.Start, s.End)
-		outages = outages && (s.Outage || m.stopsHalf(s) || s.Traits().Has(traits.Fills))
+		outages = outages && m.mayStopService(s)
 	}
 	kind := strings.Join(kinds, " or ")
 	remedy := "give the system more time between faults (--interval), or " + advice.SeeErrors
@@ -163,6 +166,11 @@ func (m *measure) duringFaults(kinds ...string) {
 
 // fewAttempts is the number of operations during faults below which all may have gone to a faulty node by chance.
 const fewAttempts = 10
+
+// mayStopService reports whether even a correct system may refuse all operations during a fault.
+func (m *measure) mayStopService(s faults.Span) bool {
+	return s.Outage || m.stopsHalf(s) || s.Traits().Has(traits.Fills)
+}
 
 // stopsHalf reports whether a fault left no majority of the nodes, or of a service behind them.
 // Exactly half is not a majority.

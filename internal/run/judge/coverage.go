@@ -26,7 +26,7 @@ func coverageOf(w workloads.Workload, t rundir.Test) checker.Checker {
 		return fixedRules(func(h *history.History) ([]coverage.Rule, []string) { return crashRules(h), nil })
 	}
 	need := t.Coverage
-	need.Nodes = t.Serving()
+	need.Nodes, need.Failover = t.Serving(), t.About.Failover
 	need.LossyRestart, need.LossyPowerCut = mayLoseLocks(t)
 	if t.Scenario != "" {
 		return fixedRules(func(h *history.History) ([]coverage.Rule, []string) {
