@@ -198,11 +198,11 @@ func violatedModel(r rundir.Results) string {
 func validSentences(r rundir.Results) (first, details string) {
 	kept, doubt := keptWords(r)
 	statement := title(r) + " " + cmp.Or(kept, "showed no anomaly")
-	operations := " in " + phrase.Plural(r.Ops.Total, "operation")
+	operations := " in " + r.Work()
 	if n := len(r.Workloads); n > 0 {
 		operations += " of " + phrase.Plural(n, "workload")
 	}
-	faults := underFaults(r)
+	faults := acrossFaults(r)
 	if len(r.Faults) == 0 && r.On != "" && len(r.Exchanges) == 0 { // a transcript has its faults in its requests
 		faults = " without faults"
 	}
@@ -216,4 +216,22 @@ func validSentences(r rundir.Results) (first, details string) {
 		return "No anomaly was found.", join(tested, doubt)
 	}
 	return "No anomaly was found.", join(statement+operations+faults+".", doubt)
+}
+
+// acrossFaults is like underFaults, but counts the partitions of a run that has no other faults, and the changes of
+// the leader: " across 12 partitions and 6 changes of the leader".
+func acrossFaults(r rundir.Results) string {
+	under, changes := underFaults(r), r.LeaderChangeWords()
+	hasOthers := slices.ContainsFunc(r.Faults, func(f rundir.Fault) bool { return f.Fault != "partition" })
+	isCounted := r.Partitions() > 0 && !hasOthers
+	if isCounted {
+		under = " across " + phrase.Plural(r.Partitions(), "partition")
+	}
+	switch {
+	case changes == "" || under == "":
+		return under
+	case isCounted:
+		return under + " and " + changes
+	}
+	return under + ", with " + changes
 }

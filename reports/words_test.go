@@ -1,9 +1,12 @@
 package reports
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/history/replication"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -65,5 +68,23 @@ func TestPluralsOfTransactionAnomalies(t *testing.T) {
 		if got := counted(name, 2); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
+	}
+}
+
+func TestAValidHeadlineCountsWhatWasTested(t *testing.T) {
+	cut := rundir.Fault{Fault: "partition", Bit: true, Start: time.Second}
+	r := rundir.Results{
+		System: "raft", Verdict: checker.Valid, Nemesis: []string{"partition"}, Faults: []rundir.Fault{cut, cut, {Fault: "partition"}},
+		Checks: []rundir.Check{{Checker: "lock", Figures: map[string]float64{"holds": 1200}}},
+		Elections: []replication.Election{
+			{Node: "n1"}, {Node: "n1", At: 2 * time.Second}, {Node: "n2", At: 3 * time.Second}, {Node: "n1", At: 4 * time.Second},
+		},
+	}
+	if got, want := Sentence(r), "in 1,200 holds across 2 partitions and 2 changes of the leader."; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want it to end with %q", got, want)
+	}
+	r.Nemesis, r.Faults = []string{"partition", "kill"}, []rundir.Fault{cut, {Fault: "kill", Bit: true}}
+	if got, want := Sentence(r), "under partition and kill, with 2 changes of the leader."; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want it to end with %q", got, want)
 	}
 }

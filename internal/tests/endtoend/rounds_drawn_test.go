@@ -118,7 +118,7 @@ func performed(plan nemesis.Plan, run faultline.Run) error {
 	headline, details := reports.Headline(run.Results)
 	for _, name := range plan.Faults() {
 		effective := slices.ContainsFunc(spans, func(s faults.Span) bool { return s.TookEffect && s.Is(name) })
-		if slices.Contains(strings.Fields(strings.NewReplacer(",", "", ".", "").Replace(headline+" "+details)), name) != effective {
+		if slices.Contains(strings.Fields(strings.NewReplacer(",", "", ".", "", "partitions", "partition").Replace(headline+" "+details)), name) != effective {
 			return fmt.Errorf("%s took effect: %v, but the headline is %q", name, effective, headline+" "+details)
 		}
 	}

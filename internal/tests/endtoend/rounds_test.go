@@ -230,7 +230,7 @@ func TestTheHeadlineOmitsFaultsOfRoundsThatWereNotReached(t *testing.T) {
 	t.Parallel()
 	_, run, _ := mustRun(t, writtenRounds(t, 3, "time: 1ms\nrounds: [{away: leader, writes: 3}, {away: leader, fault: kill}]"))
 	first, details := reports.Headline(run.Results)
-	if text := first + details; !strings.Contains(text, "under partition.") {
+	if text := first + details; !strings.Contains(text, "across 1 partition and 1 change of the leader.") {
 		t.Error(text)
 	}
 }
