@@ -25,7 +25,13 @@ type Leader struct {
 	// Failover returns how long the other nodes need to take over from a node that is cut off, or 0
 	// if they never do. By default, faults last longer than this.
 	Failover func(options.Values) time.Duration
+	// Prompt reports whether there is one leader, which the other nodes replace within seconds. Partitions can then
+	// follow each other densely. If Prompt is nil, they take turns at fixed times.
+	Prompt func(options.Values) bool
 }
+
+// Always implements Leader.Prompt for systems whose elections do not depend on options.
+func Always(options.Values) bool { return true }
 
 // NamesLeader reports whether faults can be aimed at the system's leader.
 func (s System) NamesLeader() bool { return s.Leader.Find != nil || s.Leader.Shown }

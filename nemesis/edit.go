@@ -115,7 +115,7 @@ func (p Plan) each(f func(*Step) bool) Plan {
 			steps[i].Until = nil
 		}
 	}
-	p.Steps = steps
+	p.Steps, p.Pace = steps, nil
 	return p
 }
 

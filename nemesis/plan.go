@@ -28,6 +28,8 @@ type Plan struct {
 	// Leader is the node that should lead before the first round, or "". Some systems elect by the
 	// nodes' names, so a replay must begin with the same leader.
 	Leader string
+	// Pace is nil unless the schedule is dense. It is not stored, and an edit of the schedule removes it.
+	Pace *Pace
 }
 
 // Step is one fault in a schedule.

@@ -58,6 +58,9 @@ func Run(ctx context.Context, rt cluster.Runtime, plan Plan, env Env) (Plan, err
 			return done, fmt.Errorf("step %s: %w", s.ID, err)
 		}
 	}
+	if plan.Pace != nil {
+		return x.runDense(ctx, plan)
+	}
 	var waits []func()
 	order := make([]int, len(done.Steps))
 	for i := range order {
@@ -404,6 +407,11 @@ func (x *executor) linger(ctx context.Context, s *Step, served int) {
 	if f, _ := Find(x.env.Faults, s.Fault); f.PerNode {
 		return // its later steps matter as much as this one
 	}
+	x.noteTested(s)
+}
+
+// noteTested notes that the fault of a step was exercised, if it has taken effect.
+func (x *executor) noteTested(s *Step) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.tested[s.subject()] = x.tested[s.subject()] || s.Done.Bit

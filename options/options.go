@@ -55,6 +55,8 @@ type Option struct {
 	Alone string `json:"-"`
 	// Rounds replaces the default of a system's option in a run with rounds. It shortens a wait.
 	Rounds string `json:"-"`
+	// Dense replaces the default in a run with a dense schedule of partitions. Without it, Rounds applies there too.
+	Dense string `json:"-"`
 	// Fixed says why hunts never change an option that has none of Vary, Hunt, Promises and Mode.
 	Fixed string `json:"-"`
 

@@ -110,6 +110,7 @@ func System() clients.System {
 			Failover: func(o options.Values) time.Duration { return 3 * o.Duration("election") },
 			Find:     leader,
 			Leads:    leads,
+			Prompt:   clients.Always,
 		},
 		Admin: clients.Admin{Clean: clean, Members: newMembers, Tasks: maintenance()},
 		Logs:  clients.Logs{Paths: paths, Roles: roles},

@@ -20,7 +20,7 @@ func System(bugs []clients.Bug) clients.System {
 		bundled.RecipeOption(),
 	}
 	s.Admin.Members = bundled.Members
-	s.Leader.Find = bundled.Leader
+	s.Leader.Find, s.Leader.Prompt = bundled.Leader, clients.Always
 	s.Promises.MajorityServes = true
 	s.Admin.Tasks = bundled.Maintenance()
 	s.Promises.Ordered = clients.PerStore // the version is the index in the log

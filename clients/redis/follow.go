@@ -25,7 +25,8 @@ func followOption() options.Option {
 		Name: "follow", Kind: options.Duration, Default: "0s", Min: "0s", Max: "1m",
 		Doc: "how often a client asks the sentinel on its node for the primary, and reconnects if that has changed; " +
 			"with 0, it asks only when it connects (needs mode=sentinel)",
-		Hunt: []string{"100ms", "1s"},
+		Hunt:  []string{"100ms", "1s"},
+		Dense: "100ms", // otherwise no client would find the new primary during a partition
 	}
 }
 

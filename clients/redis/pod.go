@@ -99,8 +99,15 @@ func login(o options.Values) clients.Access {
 
 // failoverConf returns the sentinels' settings for the primary.
 func failoverConf(o options.Values) []string {
-	return []string{fmt.Sprint("down-after-milliseconds ", o.Duration("down-after").Milliseconds()), "failover-timeout 3000", "parallel-syncs 1"}
+	timeout := "failover-timeout 3000"
+	if o.String("sentinel-timers") == shortest {
+		timeout = "failover-timeout 1500" // a sentinel may need a second to see a promotion; after a split vote, it waits twice this time
+	}
+	return []string{fmt.Sprint("down-after-milliseconds ", o.Duration("down-after").Milliseconds()), timeout, "parallel-syncs 1"}
 }
+
+// shortest is a value of the option sentinel-timers.
+const shortest = "shortest"
 
 // shortTimers returns the arguments of SENTINEL DEBUG, which needs Redis 7. They shorten the start
 // and fail-overs, and keep a busy machine from causing TILT mode. A restarted sentinel forgets them.
@@ -108,8 +115,11 @@ func failoverConf(o options.Values) []string {
 // The ping period must not be shorter. In a fail-over, a sentinel asks for INFO only once a second, and ignores a
 // replica whose answer is older than five ping periods: see sentinelSelectSlave in Redis's sentinel.c.
 func shortTimers(o options.Values) []string {
-	if o.String("sentinel-timers") == "default" {
+	switch o.String("sentinel-timers") {
+	case "default":
 		return nil
+	case shortest: // an old primary becomes a replica after four publish periods
+		return []string{"info-period 100", "ping-period 500", "ask-period 100", "publish-period 100", "election-timeout 1000", "tilt-trigger 5000"}
 	}
 	return []string{"info-period 500", "ping-period 500", "ask-period 250", "publish-period 500", "election-timeout 2000", "tilt-trigger 5000"}
 }

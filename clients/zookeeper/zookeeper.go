@@ -85,7 +85,7 @@ func System() clients.System {
 		},
 		Versions: clients.Versions{Known: image().Versions, Running: version},
 		Promises: clients.Promises{Consistency: promise, Ordered: ordered, Decisions: decisions, MajorityServes: true},
-		Leader:   clients.Leader{Failover: failover, Find: leader, Leads: leads},
+		Leader:   clients.Leader{Failover: failover, Find: leader, Leads: leads, Prompt: clients.Always},
 		Admin:    clients.Admin{Clean: clean, Members: newMembers, Tasks: maintenance()},
 		Logs:     clients.Logs{Paths: paths, Roles: roles},
 		State: clients.State{

@@ -33,6 +33,8 @@ type Workload struct {
 
 	// ComparesReplicas is set if the workload compares the nodes with each other, so that it prefers several nodes.
 	ComparesReplicas bool
+	// Dense is set if the workload works, and reaches a verdict, while partitions follow each other every second.
+	Dense bool
 	// ManyKinds is set if there are so many kinds of operation that some would not succeed in a short run.
 	ManyKinds bool
 	// BasicWrites is set for the few workloads that have all basic kinds of writes between them: inserts and
@@ -54,13 +56,13 @@ type Workload struct {
 func OfWorkload(name string) Workload { return workloads[name] }
 
 var workloads = map[string]Workload{ //nolint:gochecknoglobals // a table
-	"register":    {Layer: 1, Registers: true, Scenarios: true, BasicWrites: true},
+	"register":    {Layer: 1, Registers: true, Scenarios: true, BasicWrites: true, Dense: true},
 	"set":         {Layer: 2, KeepsWrites: true, BasicWrites: true},
 	"counter":     {Layer: 3, Counts: true, KeepsWrites: true, Scenarios: true},
-	"cache":       {Layer: 4, Caches: true, Expires: true, Scenarios: true},
+	"cache":       {Layer: 4, Caches: true, Expires: true, Scenarios: true, Dense: true},
 	"session":     {Layer: 5, Unseeded: true},
 	"watch":       {Layer: 6, ManyKinds: true, Unseeded: true},
-	"lock":        {Layer: 7, Locks: true, Leases: true, Scenarios: true, YieldsLevel: true},
+	"lock":        {Layer: 7, Locks: true, Leases: true, Scenarios: true, YieldsLevel: true, Dense: true},
 	"election":    {Layer: 8, Leases: true, Unseeded: true},
 	"cache-aside": {Layer: 9, Caches: true, Aside: true, Scenarios: true, YieldsLevel: true},
 

@@ -55,6 +55,7 @@ func Workload() workloads.Workload {
 				Name: "readers", Kind: options.Int, Default: "0", Min: "0", Max: "1000",
 				Doc:   "how many clients of each node only read; at a node that is cut off, the others soon wait for a write",
 				Fixed: "with few clients, it would leave none that writes",
+				Dense: "1",
 			},
 			workloads.LevelOption(),
 		},

@@ -47,7 +47,7 @@ func (t *timeLimit) Update(c Context, e history.Event) Generator { return t.with
 // already ended. Extend returns all other generators unchanged.
 func Extend(g Generator, until time.Duration) Generator {
 	if t, ok := g.(*timeLimit); ok {
-		return &timeLimit{t.d, until, t.started, t.g}
+		return &timeLimit{t.d, until, true, t.g}
 	}
 	return g
 }

@@ -22,6 +22,9 @@ type operations struct {
 	aims    bool      // workers prefer the locks of paused holders
 	next    int64     // the next value to write
 	workers []*holder // nil for a worker that has done nothing
+
+	longHolders int      // of each node; see handover.go
+	blocked     []string // keys of the locks that lost sessions may still hold
 }
 
 // stage describes what a worker is doing.
@@ -74,6 +77,9 @@ func (l operations) Next(c generator.Context) (generator.Step, generator.Generat
 	if h.process != c.Process {
 		// The worker has a new process ID, so its old session has ended and it no longer holds a
 		// lock.
+		if h.stage != idle {
+			l = l.withBlocked(h.key)
+		}
 		h = holder{process: c.Process, after: h.after}
 	}
 	if c.Now < h.after && (h.stage == idle || h.stage == holding) {
@@ -88,7 +94,7 @@ func (l operations) Next(c generator.Context) (generator.Step, generator.Generat
 		return generator.Step{Kind: generator.Do, Op: op, At: c.Now}, l.with(c.Worker, h)
 	case holding:
 		until, leased := h.until.(int64)
-		if h.left > 0 && (!leased || c.Now < time.Duration(until)) {
+		if h.left > 0 && !(l.isLongHolder(c) && c.Now >= h.end) && (!leased || c.Now < time.Duration(until)) {
 			h.left--
 			value := map[string]any{"owner": h.owner, "token": h.token, "write": l.next}
 			if leased {
@@ -114,7 +120,7 @@ func underLock(c generator.Context, f, key string, value map[string]any) generat
 func (l operations) acquire(c generator.Context, h holder) (holder, history.Event) {
 	h.attempts++
 	h.stage, h.tries = acquiring, 0
-	h.key = generator.KeyName(c.Rand.IntN(l.keys))
+	h.key = l.chooseKey(c)
 	for _, other := range l.workers {
 		if l.aims && other != nil && other.busy > 0 && c.Now > other.busy+l.ttl && c.Rand.IntN(2) == 0 {
 			h.key = other.key // a pause tests nothing unless a rival wants this lock
@@ -140,9 +146,15 @@ func (l operations) Update(c generator.Context, e history.Event) generator.Gener
 		return l
 	}
 	h.busy = 0
+	if e.Type == history.Info {
+		l = l.withBlocked(h.key)
+	}
 	switch e.F {
 	case locks.Acquire:
 		h = l.acquired(c, h, e)
+		if e.Type == history.OK {
+			l = l.withFreed(h.key)
+		}
 	case locks.Update:
 		v, _ := e.Value.(map[string]any)
 		switch {
@@ -152,6 +164,8 @@ func (l operations) Update(c generator.Context, e history.Event) generator.Gener
 			h.left, h.after = max(1, h.left), c.Now+l.ttl/10
 		case h.left == 0:
 			h.after = h.end
+		case l.isLongHolder(c):
+			h.after = min(h.end, c.Now+l.ttl/updatesPerLease)
 		default:
 			h.after = min(h.end, c.Now+l.part(c, h.end-c.Now))
 		}
@@ -183,6 +197,9 @@ func (l operations) acquired(c generator.Context, h holder, e history.Event) hol
 		h.owner = v["owner"]
 	}
 	h.token, h.until = v["token"], v["until_ns"]
+	if l.isLongHolder(c) {
+		return l.keeping(c, h)
+	}
 	// Half of the time, hold the lock only briefly, so that it changes hands more often.
 	longest := l.hold
 	if c.Rand.IntN(2) == 0 {

@@ -116,6 +116,13 @@ func Workload() workloads.Workload {
 			{Name: "ttl", Kind: options.Duration, Default: "500ms", Min: "10ms", Max: "10m", Vary: []string{"50ms", "3s"}, Doc: "lease or session timeout of a lock, adjusted to what the system supports"},
 			{Name: "hold", Kind: options.Duration, Default: "0s", Min: "0s", Max: "10m", Vary: []string{"1ms", "3s"}, Doc: "maximum time that a client holds a lock (the actual time is random); 0 means 1.2 times the lease"},
 			{
+				Name: "long-holders", Kind: options.Int, Default: "0", Min: "0", Max: "1000",
+				Doc: "how many clients of each node keep a lock for one to two leases; if there are any, the others hold theirs " +
+					"for a few milliseconds, and a new lock replaces each one that a lost session blocks (needs hold=0s)",
+				Fixed: "with few clients, it would leave none that hands a lock over",
+				Dense: "1",
+			},
+			{
 				Name: "watch", Kind: options.Bool, Default: "true",
 				Doc:   "whether a client stops using a lock when its lease ends",
 				Fixed: "a client that ignores the end of its lease is wrong by itself",
@@ -176,7 +183,13 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	if x, ok := p.Opened.(Leaser); ok {
 		ttl = x.LockTTL(p.System, ttl)
 	}
-	if hold == 0 {
+	longHolders := p.Options.Int("long-holders")
+	switch {
+	case hold > 0:
+		longHolders = 0
+	case longHolders > 0:
+		hold = briefHold
+	default:
 		hold = ttl * 6 / 5
 	}
 	promised := checker.Promise{Lock: promise, Clocks: clocks}
@@ -206,6 +219,7 @@ func build(p workloads.Params) (*workloads.Instance, error) {
 	instance := &workloads.Instance{
 		Main: operations{
 			keys: keys, ttl: ttl, hold: hold, updates: updates, next: 1, aims: !p.Simulated, readers: promised.Shared,
+			longHolders: longHolders,
 		},
 		Promise:   promised,
 		Perform:   r.perform,

@@ -198,6 +198,8 @@ func (s *Tests) openingTest(rng *rand.Rand, g group, k *Knowledge) spec.Test {
 // enough for a fail-over. If they take long, one must do. If that takes longer than `most`, its faults are brief.
 func (s *Tests) withFaults(t spec.Test, faults []string, most time.Duration) (job.Job, error) {
 	t.Nemesis = strings.Join(s.atLeader(faults), ",")
+	t = t.Clone()
+	setDefault(t.Options, "plan", spec.TurnsPlan) // a hunt adapts the times itself
 	j, err := job.Resolve(s.parts, t)
 	if err != nil && s.base.Nodes == 0 { // the workload's own defaults may limit the nodes
 		t.Nodes = 0
@@ -217,6 +219,7 @@ func (s *Tests) withFaults(t spec.Test, faults []string, most time.Duration) (jo
 		t.Time = plan.Time
 	}
 	t.Interval = 0 // the schedule has all times
+	delete(t.Options, "plan")
 	if t, err = spec.WithPlan(t, plan); err != nil {
 		return j, err
 	}

@@ -126,7 +126,7 @@ func (j Job) Reproduce(program, folder string) string {
 		return program + " replay " + shell.Join(append(j.Confirmed(), folder)...)
 	}
 	t := j.Test()
-	if len(j.drawn) > 0 || j.plan.Scenario != "" { // the same seed makes the same choices again
+	if len(j.drawn) > 0 || j.plan.Scenario != "" || j.plan.Pace != nil { // the same seed makes the same choices again
 		t = j.given
 	}
 	if t.Binary != "" {

@@ -41,10 +41,20 @@ func marked(err error) error {
 	return badinput.Mark(err)
 }
 
-// resolve builds a job. Only its schedule shows whether it has rounds, which change some defaults.
+// resolve builds a job. Only its schedule shows whether it has rounds or is dense, which changes some defaults.
 func resolve(parts spec.Parts, given spec.Test, bugSettings bool) (Job, error) {
 	j, err := assemble(parts, given, bugSettings)
-	if tuned, changed := j.withShortWaits(given); err == nil && changed {
+	if err != nil {
+		return j, err
+	}
+	tuned, changed := j.withShortWaits(given)
+	if !changed {
+		tuned = given
+	}
+	if j.plan.Pace != nil {
+		tuned, changed = j.withDenseDefaults(tuned), true
+	}
+	if changed {
 		j, err = assemble(parts, tuned, bugSettings)
 		_, j.given = j.withoutSecrets(given)
 	}

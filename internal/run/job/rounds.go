@@ -84,16 +84,16 @@ func (s setting) drawRounds(given spec.Test) (schedule, error) {
 	return following(plan, lasts), plan.Check(s.faults, s.RoundNodes())
 }
 
-// withShortWaits returns t with the values that the system's options have in a run with rounds, and reports
-// whether t lacked some. The values fit only each other, so it adds none if they conflict with the user's.
+// withShortWaits returns t with the values that the system's options have in a run with rounds or a dense schedule,
+// and reports whether t lacked some. The values fit only each other, so it adds none if they conflict with the user's.
 func (j Job) withShortWaits(t spec.Test) (_ spec.Test, changed bool) {
-	if len(j.plan.Rounds) == 0 || j.on.Addressed || j.on.Adopted || t.Target != "" {
+	if len(j.plan.Rounds) == 0 && j.plan.Pace == nil || j.on.Addressed || j.on.Adopted || t.Target != "" {
 		return t, false
 	}
 	t = t.Clone()
 	for _, o := range j.system.Options {
-		if o.Rounds != "" && t.Options[o.Name] == "" && j.has(j.test, o) == nil {
-			t.Options[o.Name], changed = o.Rounds, true
+		if j.shortWait(o) != "" && t.Options[o.Name] == "" && j.has(j.test, o) == nil {
+			t.Options[o.Name], changed = j.shortWait(o), true
 		}
 	}
 	fit := j.system.Config.Check == nil || j.system.Config.Check(spec.Subset(j.system.Options, t.Options)) == nil

@@ -67,7 +67,7 @@ func (s setting) planFaults(given spec.Test, lease, behind time.Duration) (p sch
 		}
 	}
 	draw := nemesis.NewPlan
-	if s.own.String("plan") != spec.TurnsPlan {
+	if !slices.Contains([]string{spec.DensePlan, spec.TurnsPlan}, s.own.String("plan")) {
 		draw = nemesis.RandomPlan
 	}
 	request := nemesis.Request{
@@ -83,6 +83,9 @@ func (s setting) planFaults(given spec.Test, lease, behind time.Duration) (p sch
 	if given.Time == 0 {
 		p.time = max(p.time, request.TwoRounds())
 		request.Time = p.time
+	}
+	if s.isDense(p.specs, opts) {
+		return s.densely(p, request, given.Time != 0), nil
 	}
 	if !s.on.Simulated && repeatsOneCut(p.specs) { // one long cut leaves a node behind on a machine that is half as fast
 		request.Lease = max(lease, behind)

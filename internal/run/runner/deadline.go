@@ -29,6 +29,9 @@ type deadline struct {
 }
 
 func newDeadline(t *Test, overtime time.Duration, recoveryLimit func() time.Duration, stage func() string) *deadline {
+	if pace := t.Plan.Pace; pace != nil {
+		overtime += pace.Longest
+	}
 	return &deadline{
 		runtime: t.Runtime, limits: t.Limits, planned: t.first().Record.Time + overtime, folder: t.first().Folder,
 		recoveryLimit: recoveryLimit, stage: stage,

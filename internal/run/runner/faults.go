@@ -103,6 +103,7 @@ func (in *injector) faultEnv(zero time.Duration, served func() int) nemesis.Env 
 		Commands: in.System.Admin.Commands,
 	}
 	in.addClients(&env)
+	env.Reactions = reactions{in.Leaders(), in.teams}
 	if in.isShared { // at its end, a schedule restores all nodes, which would revert the faults of other runs
 		env.Cluster = cluster.View(in.Cluster, in.Cluster.Nodes())
 	}

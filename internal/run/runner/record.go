@@ -19,6 +19,7 @@ import (
 type observations struct {
 	opening *opening // nil until the history begins
 	load    *rundir.Load
+	time    time.Duration // of the main phase, if a dense schedule has decided it
 	// logSizes says how the logs have grown, and logs how large they were in the end.
 	logSizes map[string][]rundir.LogSize
 	logs     storedLogs
@@ -67,6 +68,7 @@ func assemble(planned rundir.Test, l learned, o observations) rundir.Test {
 	if o.opening != nil {
 		r = withOpening(r, *o.opening)
 	}
+	r.Time = cmp.Or(o.time, r.Time)
 	r.Load, r.LogSizes = o.load, o.logSizes
 	r.LogBytes, r.Assertions = o.logs.bytes, o.logs.assertions
 

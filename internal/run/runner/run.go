@@ -196,7 +196,16 @@ func (r *run) assignRandomOperations(ctx context.Context) {
 // startFaults starts the schedule, whose times are those of the history.
 func (r *run) startFaults(ctx context.Context) (await func() error) {
 	zero := r.first().settings.Runtime.Now() - r.first().recording.Now()
-	return r.faults.start(ctx, zero, r.members.succeeded)
+	awaitFaults := r.faults.start(ctx, zero, r.members.succeeded)
+	return func() error {
+		err := awaitFaults()
+		if r.test.Plan.Pace != nil { // a replay needs as much time
+			for _, m := range r.members {
+				m.observed.time = r.faults.plan().Time
+			}
+		}
+		return err
+	}
 }
 
 // work is the main phase. It ends when the generators have no more operations.

@@ -95,6 +95,7 @@ func storeCombined(folder *rundir.Folder, all []rundir.Results, reproduce string
 	}
 	if recorded, err := first.Test(); err == nil { // otherwise the results of that workload have the error
 		t.Version, t.Nodes, t.Started, t.Calls = recorded.Version, recorded.Nodes, recorded.Started, recorded.Calls
+		t.Time = recorded.Time
 	}
 	if plan, missing := first.Plan(); missing == nil { // a run without faults has none
 		err = folder.WritePlan(plan)

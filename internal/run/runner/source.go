@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -25,6 +26,7 @@ type source struct {
 	order   []string // keys, in the order of first use
 	tally   tally
 	good    map[string]int // kind of operation → number of successes
+	served  map[string]int // node → number of its successful answers; nil until servedBy is first called
 	// faulted is the time at which a fault last began or ended. The map `successes` counts the
 	// successful operations of each kind since this time.
 	faulted   time.Duration
@@ -83,9 +85,22 @@ func (s *source) complete(c generator.Context, done history.Event, took time.Dur
 	if done.Type == history.OK {
 		s.good[kind]++
 	}
+	if s.served != nil && done.Type == history.OK {
+		s.served[cmp.Or(done.Server, done.Node)]++
+	}
 	if s.successes != nil && (done.Type == history.OK || done.Observed != nil) && done.Time-took >= s.faulted {
 		s.successes[kind]++
 	}
+}
+
+// servedBy returns how many operations have succeeded at a node since the first call.
+func (s *source) servedBy(node string) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.served == nil {
+		s.served = map[string]int{}
+	}
+	return s.served[node]
 }
 
 // fault records that a fault began or ended at the given time of the history.

@@ -126,6 +126,11 @@ func (t *team) succeeded() int {
 	return ok
 }
 
+func (t *team) servedBy(node string) int { return t.source.servedBy(node) }
+
+// workUntil moves the end of the main phase to a time of the history.
+func (t *team) workUntil(end time.Duration) { t.source.extend(end) }
+
 // noteFault tells the team about an event of the nemesis, as its history has recorded it.
 func (t *team) noteFault(op history.Event) {
 	t.active.see(op)

@@ -8,6 +8,7 @@ import (
 
 // Values of the run's options "plan" and "model".
 const (
+	DensePlan    = "dense"
 	TurnsPlan    = "turns"
 	RandomPlan   = "random"
 	VariedPlan   = "varied"
@@ -37,9 +38,9 @@ const (
 // fault.
 func RunOptions() []options.Option {
 	return append([]options.Option{
-		{Name: "timeout", Kind: options.Duration, Default: "1s", Min: "1ms", Max: "1m", Vary: []string{"200ms", "3s"}, Doc: "time limit of an operation"},
+		{Name: "timeout", Kind: options.Duration, Default: "1s", Min: "1ms", Max: "1m", Vary: []string{"200ms", "3s"}, Dense: "500ms", Doc: "time limit of an operation"},
 		{Name: "startup", Kind: options.Duration, Default: "2m", Min: "1s", Max: "1h", Doc: "timeout for starting the nodes, and separately for waiting until they all respond"},
-		{Name: "plan", Kind: options.String, Default: TurnsPlan, Values: []string{TurnsPlan, RandomPlan, VariedPlan, RoundsPlan, CutsPlan}, Doc: "schedule of the faults: 'turns' starts them one by one at regular intervals; 'random' starts them at random times, so they overlap; 'varied' also randomizes their options and, in the simulator, triggers some on events such as a leader change; 'rounds' changes who is connected each time the system has reacted; 'cuts' tries each partial partition that leaves a majority, by default with five nodes"},
+		{Name: "plan", Kind: options.String, Default: DensePlan, Values: []string{DensePlan, TurnsPlan, RandomPlan, VariedPlan, RoundsPlan, CutsPlan}, Doc: "schedule of the faults: 'turns' starts them one by one at regular intervals; 'dense' does the same, except that partitions alone, of a lock, register or cache on a built-in cluster, follow each other as soon as the system has reacted; 'random' starts them at random times, so they overlap; 'varied' also randomizes their options and, in the simulator, triggers some on events such as a leader change; 'rounds' changes who is connected each time the system has reacted; 'cuts' tries each partial partition that leaves a majority, by default with five nodes"},
 		{Name: "reuse", Kind: options.Bool, Default: "false", Doc: "keep the containers for the next seed instead of creating new containers, unless the run failed; only with --seeds and --on docker"},
 		{
 			Name: TogetherOption, Kind: options.Int, Default: "1", Min: "1", Max: "100",
