@@ -218,12 +218,11 @@ func validSentences(r rundir.Results) (first, details string) {
 	return "No anomaly was found.", join(statement+operations+faults+".", doubt)
 }
 
-// acrossFaults is like underFaults, but counts the partitions of a run that has no other faults, and the changes of
+// acrossFaults is like underFaults, but counts the partitions of a run that has asked for nothing else, and the changes of
 // the leader: " across 12 partitions and 6 changes of the leader".
 func acrossFaults(r rundir.Results) string {
 	under, changes := underFaults(r), r.LeaderChangeWords()
-	hasOthers := slices.ContainsFunc(r.Faults, func(f rundir.Fault) bool { return f.Fault != "partition" })
-	isCounted := r.Partitions() > 0 && !hasOthers
+	isCounted := r.Partitions() > 0 && slices.Equal(r.RequestedFaults(), []string{"partition"})
 	if isCounted {
 		under = " across " + phrase.Plural(r.Partitions(), "partition")
 	}
