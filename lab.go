@@ -44,7 +44,7 @@ type Lab struct {
 	Keep *Keeper
 	// Shrinking contains the limits of Shrink and Examine.
 	Shrinking Shrinking
-	// NoSecondOpinion saves up to two seconds, in which Porcupine checks a stored run again. It still draws a violation.
+	// NoSecondOpinion saves the time, at most a few seconds, in which Porcupine checks a stored run again. It still draws a violation.
 	NoSecondOpinion bool
 
 	// Progress is called about once a second and when a stage begins, from several goroutines; may

@@ -325,5 +325,5 @@ func shownChecks(r rundir.Results) []rundir.Check {
 			checks[i].Verdict, checks[i].Reason = checker.Unknown, "not tested, because "+why
 		}
 	}
-	return checks
+	return slices.Insert(checks, min(1, len(checks)), porcupineCheck(r)...) // after the checker of the model
 }

@@ -7,8 +7,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/faultline-dev/faultline/checker"
 	drawn "github.com/faultline-dev/faultline/checker/porcupine/drawing"
-	"github.com/faultline-dev/faultline/reports/crosscheck"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/drawings"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -23,19 +25,17 @@ const (
 type pagePorcupine struct {
 	// Name and Text are the row on the first screen.
 	Name, Text string
-	// Confirms is set if Porcupine has found a violation. The page then has a section for the drawings.
-	Confirms bool
-	Drawings []drawingLink
+	Drawings   []drawingLink
 	// Packed is Porcupine's own page with all drawings, which viewer.js shows in a frame. See pack.
 	Packed string
-	// Missing says why there are no drawings.
+	// Missing says why there are no drawings, although there should be some.
 	Missing string
 }
 
 type drawingLink struct{ ID, Label string }
 
-// A confirmed anomaly has a drawing. Its violation is one of those in the results of its workload.
-type confirmed struct {
+// A pageDrawing shows one of the violations in the results of its workload. For a linearizable key, violation is -1.
+type pageDrawing struct {
 	workload  *pageWorkload
 	violation int
 	drawing   drawn.Drawing
@@ -47,56 +47,65 @@ func (p *page) porcupine() {
 	if porcupineWords(p.R) == "" {
 		return
 	}
-	section := &pagePorcupine{Name: "Porcupine", Text: o.String(), Confirms: o.Illegal+len(o.Violations) > 0}
+	section := &pagePorcupine{Name: "Porcupine", Text: o.String()}
 	if len(o.Disagreed) > 0 {
 		section.Name = "Warning"
 	}
 	p.Porcupine = section
-	all, err := p.draw()
-	if err == nil {
-		all, section.Packed, err = packDrawings(all)
-	}
+	all, packed, err := packDrawings(append(p.drawViolations(), p.drawLegalKeys()...))
 	if err != nil {
 		section.Missing = upper(err.Error()) + "."
 		return
 	}
-	if len(all) == 0 {
+	section.Packed = packed
+	if len(all) == 0 && o.Illegal+len(o.Violations) > 0 {
 		section.Missing = "There is no drawing, because the history is missing, or the operations that prove the violation are too many."
 	}
 	for i, c := range all {
 		number := strconv.Itoa(i + 1)
 		link := drawingLink{ID: "porcupine-" + number, Label: number + ". " + c.drawing.Label + labelled(" in ", c.workload.Name)}
 		section.Drawings = append(section.Drawings, link)
-		c.workload.linkDrawing(c.violation, link.ID)
+		if c.violation >= 0 {
+			c.workload.linkDrawing(c.violation, link.ID)
+		}
 	}
 }
 
-// draw lets Porcupine draw the first violations of each workload.
-func (p *page) draw() (all []confirmed, _ error) {
+// drawViolations lets Porcupine draw the first violations of each workload.
+func (p *page) drawViolations() (all []pageDrawing) {
 	violated := p.having(func(w *pageWorkload) bool {
 		return w.R.Porcupine != nil && len(w.R.Porcupine.Violations) > 0 && w.src.drawable() != nil
 	})
 	for _, w := range violated {
 		chosen := w.violationsInOrder()
 		chosen = chosen[:min(len(chosen), max(1, pageDrawings/len(violated)))]
-		drawings, err := w.src.drawable().Draw(context.Background(), chosen)
-		if err != nil {
-			return nil, err
-		}
-		for i, d := range drawings {
-			all = append(all, confirmed{w, chosen[i], d})
+		for i, d := range w.src.drawable().Draw(context.Background(), chosen) {
+			all = append(all, pageDrawing{w, chosen[i], d})
 		}
 	}
-	return all, nil
+	return all
 }
 
-// drawable returns what Porcupine needs to draw the violations of a workload, or nil if that is missing.
-func (s *Source) drawable() *crosscheck.Drawable {
+// drawLegalKeys lets Porcupine draw one linearizable key of each workload that has no anomaly.
+func (p *page) drawLegalKeys() (all []pageDrawing) {
+	legal := p.having(func(w *pageWorkload) bool {
+		return w.R.Porcupine != nil && w.R.Porcupine.Legal > 0 && w.R.Verdict != checker.Invalid && w.src.drawable() != nil
+	})
+	for _, w := range legal {
+		if d, found := w.src.drawable().DrawLegal(context.Background()); found {
+			all = append(all, pageDrawing{w, -1, d})
+		}
+	}
+	return all
+}
+
+// drawable returns what Porcupine needs to draw a workload, or nil if that is missing.
+func (s *Source) drawable() *drawings.Drawable {
 	if s.Drawable != nil || s.History == nil || s.Test == nil {
 		return s.Drawable
 	}
-	subject := crosscheck.OfRun(*s.Test, s.Results, s.History)
-	return &crosscheck.Drawable{Subject: subject, Violations: s.Results.Porcupine.Violations}
+	subject := rundir.SubjectOf(*s.Test, s.Results, s.History)
+	return &drawings.Drawable{Subject: subject, Violations: s.Results.Porcupine.Violations}
 }
 
 // violationsInOrder returns the positions of Porcupine's violations, beginning with the anomalies that the page
@@ -128,19 +137,35 @@ func (p *pageWorkload) linkDrawing(violation int, id string) {
 }
 
 // packDrawings returns the first drawings that fit into drawingBytes, and their packed page.
-func packDrawings(all []confirmed) (kept []confirmed, packed string, _ error) {
+func packDrawings(all []pageDrawing) (kept []pageDrawing, packed string, _ error) {
 	for kept = all; len(kept) > 0; kept = kept[:len(kept)/2] {
-		var drawings []drawn.Drawing
+		var fitting []drawn.Drawing
 		for _, c := range kept {
-			drawings = append(drawings, c.drawing)
+			fitting = append(fitting, c.drawing)
 		}
 		var text strings.Builder
-		err := pack(&text, func(w io.Writer) error { return drawn.Write(w, drawings...) })
+		err := pack(&text, func(w io.Writer) error { return drawn.Write(w, fitting...) })
 		if err != nil || text.Len() <= drawingBytes {
 			return kept, text.String(), err
 		}
 	}
 	return nil, "", nil
+}
+
+// porcupineCheck returns Porcupine's row in the table of checks, if it has checked the history by itself.
+func porcupineCheck(r rundir.Results) []rundir.Check {
+	o := r.Porcupine
+	if o == nil || o.Duration == 0 {
+		return nil
+	}
+	remarks := phrase.Thousands(o.Legal) + " of " + phrase.Plural(o.Keys, "key") + " linearizable"
+	if open := o.Keys - o.Legal - o.Illegal; open > 0 {
+		remarks += ", " + phrase.Thousands(open) + " not decided"
+	}
+	if o.Weaker && o.Illegal > 0 {
+		remarks += "; the verdict is about a weaker promise"
+	}
+	return []rundir.Check{{Checker: "porcupine", Verdict: o.Verdict(), Ops: r.Ops.Total, Duration: o.Duration, Reason: remarks}}
 }
 
 // porcupine returns Porcupine's result for a brief text. A result always stays, but the reason why there

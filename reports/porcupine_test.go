@@ -9,12 +9,13 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/checkertest"
 	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/checker/model"
-	"github.com/faultline-dev/faultline/reports/crosscheck"
+	"github.com/faultline-dev/faultline/checker/porcupine/crosscheck"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -35,7 +36,7 @@ p2 n2 x: read 1          |-|`)
 		t.Fatal(ours, err)
 	}
 	found := crosscheck.Findings{Anomalies: ours.Anomalies, Verdict: crosscheck.VerdictsOf(ours)}
-	s.Results.Porcupine = new(crosscheck.OfRun(*s.Test, s.Results, h).Ask(t.Context(), found))
+	s.Results.Porcupine = &rundir.SecondOpinion{Answer: rundir.SubjectOf(*s.Test, s.Results, h).Ask(t.Context(), found)}
 	return s
 }
 
@@ -78,7 +79,7 @@ func TestThePageHasTheDrawingOrSaysWhyNot(t *testing.T) {
 
 func TestDrawingsKeepTheLimitOfThePage(t *testing.T) {
 	t.Parallel()
-	all := make([]confirmed, 4)
+	all := make([]pageDrawing, 4)
 	for i := range all {
 		noise := make([]byte, drawingBytes/4) // in base64, two of these fit
 		_, _ = rand.Read(noise)
@@ -87,5 +88,26 @@ func TestDrawingsKeepTheLimitOfThePage(t *testing.T) {
 	kept, packed, err := packDrawings(all)
 	if err != nil || len(kept) != 2 || len(packed) > drawingBytes {
 		t.Errorf("got %d drawings in %d bytes, and %v", len(kept), len(packed), err)
+	}
+}
+
+func TestPorcupinesRowClaimsOnlyWhatItHasDecided(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		legal, illegal int
+		weaker         bool
+		verdict        checker.Verdict
+		remarks        string
+	}{
+		{10, 0, true, checker.Valid, "10 of 10 keys linearizable"},
+		{9, 0, false, checker.Unknown, "9 of 10 keys linearizable, 1 not decided"},
+		{7, 3, true, checker.Invalid, "7 of 10 keys linearizable; the verdict is about a weaker promise"},
+	} {
+		answer := crosscheck.Answer{Keys: 10, Legal: c.legal, Illegal: c.illegal, Duration: time.Second}
+		r := rundir.Results{Checks: []rundir.Check{{Checker: "level"}, {Checker: "logs"}}}
+		r.Porcupine = &rundir.SecondOpinion{Answer: answer, Weaker: c.weaker}
+		if row := shownChecks(r)[1]; row.Checker != "porcupine" || row.Verdict != c.verdict || row.Reason != c.remarks || row.Duration != time.Second {
+			t.Errorf("got %+v, expected %v and %q", row, c.verdict, c.remarks)
+		}
 	}
 }

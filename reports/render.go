@@ -19,7 +19,7 @@ import (
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/fileformat"
-	"github.com/faultline-dev/faultline/reports/crosscheck"
+	"github.com/faultline-dev/faultline/reports/drawings"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -33,7 +33,7 @@ type Source struct {
 	Workloads []Source
 	// Drawable has the violations of Results.Porcupine in the history that Porcupine has checked. It may be nil if
 	// that is the history of a run.
-	Drawable *crosscheck.Drawable
+	Drawable *drawings.Drawable
 }
 
 // errNoFolder means that a path is a history file and not a run's folder.

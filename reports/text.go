@@ -342,7 +342,7 @@ func (t *texter) checks(w shown) {
 	}
 	t.printf("\n%s\n", t.paint(bold, t.titled("checks", w)))
 	var names []string
-	for _, c := range r.Checks {
+	for _, c := range shownChecks(r) {
 		names = append(names, plain.Clean(checks.Title(c.Checker)))
 	}
 	width := widest(names)

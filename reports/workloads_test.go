@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/reports/crosscheck"
+	"github.com/faultline-dev/faultline/checker/porcupine/crosscheck"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
@@ -34,7 +34,7 @@ func threeWorkloads(t *testing.T) *rundir.Folder {
 			found.Anomalies = append(found.Anomalies, a.Anomaly)
 		}
 		s.Test.Model, r.Workload = "cas-register", name
-		r.Porcupine = new(crosscheck.OfRun(*s.Test, r, s.History).Ask(t.Context(), found))
+		r.Porcupine = &rundir.SecondOpinion{Answer: rundir.SubjectOf(*s.Test, r, s.History).Ask(t.Context(), found)}
 		err = errors.Join(f.WriteTest(*s.Test), f.WriteResults(r))
 		if err := errors.Join(err, os.CopyFS(filepath.Join(run.Path, rundir.WorkloadDir(name)), os.DirFS(f.Path))); err != nil {
 			t.Fatal(err)

@@ -62,7 +62,7 @@ type entryLine struct {
 	Outcome
 }
 
-// journalFormat is 9 since its contents have one slow digest of all files.
+// journalFormat is 9 since its contents have one slow digest of all files, and it embeds results of format 8.
 const journalFormat = 9
 
 // fingerprint returns a hash of the case's name and test configuration. The expected result is not

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/porcupine/crosscheck"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -15,7 +16,7 @@ func TestEachFormSumsPorcupinesResults(t *testing.T) {
 	}
 	m := Sum(Suite{Name: "s", Cases: []Case{{Name: "control", Of: 2, Need: 2}}}, []Outcome{
 		run("first", rundir.SecondOpinion{Keys: 3, Legal: 3}),
-		run("second", rundir.SecondOpinion{Keys: 3, Legal: 1, Illegal: 2, Violations: []rundir.Violation{{Key: "k1"}}}),
+		run("second", rundir.SecondOpinion{Keys: 3, Legal: 1, Illegal: 2, Violations: []crosscheck.Violation{{Key: "k1"}}}),
 	})
 	var text, markdown, junit, page strings.Builder
 	if err := errors.Join(m.WriteText(&text), m.WriteMarkdown(&markdown), WriteJUnit(&junit, m), m.WriteHTML(&page)); err != nil {

@@ -16,7 +16,7 @@ import (
 // The formats that this package writes. It also reads all earlier ones. A format rises when a field
 // or its absence changes its meaning, so that older builds refuse the file and do not misread it.
 const (
-	resultsFormat = 7
+	resultsFormat = 8
 	testFormat    = 8
 )
 

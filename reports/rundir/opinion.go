@@ -5,47 +5,43 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/porcupine/crosscheck"
+	"github.com/faultline-dev/faultline/checker/usermodel"
 	"github.com/faultline-dev/faultline/checker/usermodel/declared"
+	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
 // SecondOpinion is Porcupine's own result on the linearizability of a history.
 type SecondOpinion struct {
-	// Keys is the number of keys that Porcupine was asked to check. On Agreed of them it has reached
-	// faultline's verdict, and on Disagreed the opposite one.
-	Keys      int      `json:"keys"`
-	Agreed    int      `json:"agreed"`
-	Disagreed []string `json:"disagreed,omitempty"`
-	// Legal keys are linearizable, and Illegal keys are not. Porcupine has not finished the others.
-	// Formats before 4 lack these fields and all that follow.
-	Legal   int `json:"legal,omitempty"`
-	Illegal int `json:"illegal,omitempty"`
-	// Model names the sequential model, such as "cas-register" or "lock".
-	Model string `json:"model,omitempty"`
-	// Weaker is set if the verdict is about a weaker model than linearizability. Then Porcupine checks
-	// only the keys with anomalies.
+	crosscheck.Answer
+
+	// Weaker is set if the verdict is about a weaker promise than linearizability, so that illegal keys do not change it.
 	Weaker bool `json:"weaker,omitempty"`
 	// OtherRules is set if all keys are legal, but the run has anomalies that the model cannot show.
 	OtherRules bool `json:"other_rules,omitempty"`
-	// NotRun says why Porcupine did not run. It continues a sentence after "because".
-	NotRun string `json:"not_run,omitempty"`
-	// Violations are the anomalies that Porcupine has confirmed.
-	Violations []Violation `json:"violations,omitempty"`
 }
 
-// Violation is an anomaly on whose key Porcupine has found no legal order of the operations.
-type Violation struct {
-	Anomaly string `json:"anomaly"`
-	Key     string `json:"key"`
-	// Ops is the anomaly's witness, as in checker.Anomaly.
-	Ops []int `json:"ops"`
-	// Trace has the steps of a client program's own model. It is nil for other models.
-	Trace *declared.Trace `json:"trace,omitempty"`
+// SubjectOf returns what Porcupine checks of a run.
+func SubjectOf(t Test, r Results, h *history.History) crosscheck.Subject {
+	return crosscheck.Subject{History: h, Model: t.Model, Promise: t.Promise, Names: r.Names()}
+}
+
+// OpinionOfUserModel returns what Porcupine has found with a user's model, or nil if it has checked no key.
+func OpinionOfUserModel(d usermodel.Detail) *SecondOpinion {
+	if d.Keys == 0 {
+		return nil
+	}
+	o := &SecondOpinion{Answer: crosscheck.Answer{Model: declared.Workload, Keys: d.Keys, Legal: d.Legal, Illegal: d.Illegal}}
+	for _, v := range d.Violations {
+		o.Violations = append(o.Violations, crosscheck.Violation{Anomaly: v.Name, Key: v.Key, Ops: v.Ops, Trace: v.Trace})
+	}
+	return o
 }
 
 // ViolationOf returns the position of an anomaly in Violations, or -1 if Porcupine has not confirmed it.
 func (o SecondOpinion) ViolationOf(a checker.Anomaly) int {
-	return slices.IndexFunc(o.Violations, func(v Violation) bool {
+	return slices.IndexFunc(o.Violations, func(v crosscheck.Violation) bool {
 		return v.Anomaly == a.Name && slices.Equal(v.Ops, a.Ops)
 	})
 }
@@ -53,7 +49,7 @@ func (o SecondOpinion) ViolationOf(a checker.Anomaly) int {
 // NoteOtherRules sets SecondOpinion.OtherRules from the anomalies of r.
 func (r *Results) NoteOtherRules() {
 	if o := r.Porcupine; o != nil {
-		o.OtherRules = len(r.Anomalies) > 0 && !o.Weaker && o.Keys > 0 && o.Legal == o.Keys
+		o.OtherRules = len(r.Anomalies) > 0 && o.Verdict() == checker.Valid
 	}
 }
 
@@ -64,11 +60,15 @@ func (o SecondOpinion) Plus(other SecondOpinion) SecondOpinion {
 	} else if other.Keys > 0 && other.Model != o.Model {
 		o.Model = ""
 	}
+	if other.Illegal > 0 { // the sum leaves the verdict alone only if all its illegal keys do
+		o.Weaker = other.Weaker && (o.Weaker || o.Illegal == 0)
+	}
 	o.OtherRules = o.OtherRules || other.OtherRules
 	o.Keys += other.Keys
 	o.Agreed += other.Agreed
 	o.Legal += other.Legal
 	o.Illegal += other.Illegal
+	o.Duration += other.Duration
 	o.Disagreed = slices.Concat(o.Disagreed, other.Disagreed)
 	return o
 }
@@ -104,11 +104,7 @@ func (o SecondOpinion) finding() string {
 	}
 	switch {
 	case o.Weaker && o.Illegal > 0:
-		return fmt.Sprintf("Porcupine confirms that %s with anomalies %s not linearizable. It cannot check weaker models.",
-			phrase.Plural(o.Illegal, "key"), verb)
-	case o.Weaker:
-		return fmt.Sprintf("Porcupine confirms no anomaly: it finds %s with anomalies linearizable.",
-			phrase.Plural(o.Legal, "key"))
+		return fmt.Sprintf("Porcupine finds that %s %s not linearizable. The verdict is about a weaker promise.", o.share(o.Illegal), verb)
 	case o.Illegal > 0 && o.Model == declared.Workload:
 		return fmt.Sprintf("Porcupine confirms that %s %s not linearizable%s.", o.share(o.Illegal), verb, as)
 	case o.Illegal > 0:

@@ -131,6 +131,8 @@ type LogSize struct {
 type CheckBudget struct {
 	Timeout time.Duration `json:"timeout_ns"`
 	Memory  int64         `json:"memory_bytes"`
+	// Engine, unless it is "" or "auto", replaces that of a run that is checked again.
+	Engine string `json:"-"`
 }
 
 // Build identifies the faultline binary that ran the test.

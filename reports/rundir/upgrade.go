@@ -172,6 +172,9 @@ func (r *Results) Upgrade() {
 		r.nameClients()
 		r.spellExcerpts()
 	}
+	if o := r.Porcupine; o != nil && o.Weaker && o.Duration == 0 { // it has got, and counted, only the keys with anomalies
+		o.Keys = max(o.Keys, r.Ops.Keys)
+	}
 }
 
 // inferFields sets the fields whose facts older results have only in sentences. The texts below are the stored ones, so

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"io/fs"
 	"net/http"
+	"net/url"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
@@ -19,7 +21,7 @@ import (
 func (s *Server) run(w http.ResponseWriter, r *http.Request, name string) {
 	switch s.runs.kindOf(name) {
 	case runKind:
-		s.showRun(w, name, nil)
+		s.showRun(w, name, nil, nil)
 	case huntKind, suiteKind:
 		http.Redirect(w, r, address(name, rundir.IndexFile), http.StatusSeeOther)
 	case otherKind:
@@ -27,13 +29,15 @@ func (s *Server) run(w http.ResponseWriter, r *http.Request, name string) {
 	}
 }
 
-// showRun shows the page with a run's files. checked is the result of checking the run again, or nil.
-func (s *Server) showRun(w http.ResponseWriter, name string, checked *rundir.Results) {
+// showRun shows the page with a run's files. checked is the result of checking the run again with the
+// choices in the form, or nil.
+func (s *Server) showRun(w http.ResponseWriter, name string, checked *rundir.Results, form url.Values) {
 	e := s.runs.get(name)
 	files, err := s.files(name)
 	page := map[string]any{
 		"Title": name, "E": e, "Files": files[:min(len(files), maxFiles)], "Error": err,
 		"Write": s.o.Write, "Models": s.o.Models, "Checked": checked,
+		"Engines": []string{linear.Auto, linear.Fast, linear.Search, linear.Porcupine}, "Form": form,
 	}
 	page["Sentence"], page["Details"], _ = strings.Cut(e.sentence, "\n")
 	if checked != nil {
@@ -64,7 +68,7 @@ func (s *Server) recheck(w http.ResponseWriter, r *http.Request, name string) {
 	err = s.exclusively(func() error {
 		checked, err := s.o.Commands.Check(ctx, run, r.FormValue("model"), r.FormValue("engine"))
 		if err == nil {
-			s.showRun(p, name, &checked)
+			s.showRun(p, name, &checked, r.Form)
 		}
 		return err
 	})

@@ -8,6 +8,7 @@ type Check struct{ Name, Doc string }
 func General() []Check {
 	return []Check{
 		{"linear", "linearizability of every key, with a witness for each violation"},
+		{"porcupine", "linearizability of every key, as the library Porcupine finds it"},
 		{"level", "the consistency model that --opt level names, for registers, caches, sets and counters"},
 		{"ladder", "which consistency models hold, from linearizable to eventual, and how stale reads were"},
 		{"stats", "number and latency of operations, by kind and node"},

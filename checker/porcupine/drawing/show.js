@@ -40,8 +40,17 @@ const chosen = drawings[Number(window.name) - 1] ?? drawings[0]
 addHeader(chosen)
 if (chosen.Data) {
   formatCallReturn = (call, end) => chosen.Untimed ? '' : `<br><br>Invoked: ${seconds(call)}<br>Returned: ${seconds(end)}`
-  render(chosen.Data)
-  nameRows(chosen.Rows)
+  document.querySelector('#canvas').tabIndex = 0 // so that the keyboard can scroll it
+  // Porcupine measures each text. In a frame that has no layout yet, all texts would have the width 0.
+  const drawOnceLaidOut = () => {
+    if (document.documentElement.offsetWidth === 0) return
+    waiting.disconnect()
+    render(chosen.Data)
+    nameRows(chosen.Rows)
+  }
+  const waiting = new ResizeObserver(drawOnceLaidOut)
+  waiting.observe(document.documentElement)
+  drawOnceLaidOut()
 } else {
   document.querySelector('#legend').remove()
 }

@@ -4,6 +4,7 @@ package orders
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -25,6 +26,15 @@ type Search struct {
 	Spans []Span
 	// Step returns the state after a call, and whether the call can have its result in state s.
 	Step func(s model.State, call int) (model.State, bool)
+	// Twins are optional calls that all do the same, in the order of their invocations. An earlier twin can always
+	// stand for a later one, so Porcupine may use them only in this order, instead of trying each subset.
+	Twins []int
+}
+
+// progress is the state of a search: that of the model, and how many twins have taken effect.
+type progress struct {
+	state model.State
+	twins int
 }
 
 // ended is an operation that follows all certain calls, and also the state after that operation.
@@ -41,6 +51,23 @@ func (s Search) Check(ctx context.Context, bytes int64) checker.Verdict {
 	if l.reached() || int64(len(s.Spans))*l.stepBytes > l.left { // too low even if the search never goes back
 		return checker.Unknown
 	}
+	return l.Verdict(porcupine.CheckOperations(s.question(l)))
+}
+
+// Order returns the calls that have an effect, in the legal order that Porcupine finds. Without such an order, it
+// returns nil. The limits are those of Check.
+func (s Search) Order(ctx context.Context, bytes int64) []int {
+	m, ops := s.question(NewLimit(ctx, len(s.Spans), bytes))
+	result, info := porcupine.CheckOperationsVerbose(m, ops, 0)
+	if result != porcupine.Ok {
+		return nil
+	}
+	order := info.PartialLinearizations()[0][0]
+	return order[:slices.Index(order, len(s.Spans))] // that is the operation `ended`
+}
+
+// question returns the model and the operations for Porcupine.
+func (s Search) question(l *Limit) (porcupine.Model, []porcupine.Operation) {
 	var last time.Duration
 	ops := make([]porcupine.Operation, len(s.Spans), len(s.Spans)+1)
 	for i, span := range s.Spans {
@@ -51,19 +78,22 @@ func (s Search) Check(ctx context.Context, bytes int64) checker.Verdict {
 		}
 	}
 	ops = append(ops, porcupine.Operation{Input: ended{}, Call: int64(last + 1), Return: int64(last + 1)})
-	m := l.Model(s.Init, func(state, input any) (bool, any) {
+	m := l.Model(progress{state: s.Init}, func(state, input any) (bool, any) {
 		call, isCall := input.(int)
-		before, running := state.(model.State)
+		before, running := state.(progress)
 		if !isCall || !running {
 			return true, ended{}
 		}
-		after, legal := s.Step(before, call)
-		if !legal || after == before {
+		after, legal := s.Step(before.state, call)
+		if !legal || after == before.state {
 			return legal && !s.Spans[call].Optional(), state
 		}
-		return true, after
+		if rank, isTwin := slices.BinarySearch(s.Twins, call); isTwin {
+			return rank == before.twins, progress{after, rank + 1}
+		}
+		return true, progress{after, before.twins}
 	})
-	return l.Verdict(porcupine.CheckOperations(m, ops))
+	return m, ops
 }
 
 // Limit bounds the time and memory of one search.
@@ -85,7 +115,7 @@ func NewLimit(ctx context.Context, calls int, bytes int64) *Limit {
 const oddMultiplier = 0x9e3779b97f4a7c15
 
 // Model returns a model for Porcupine that refuses all steps once the limit is reached, which ends the search.
-func (l *Limit) Model(init model.State, step func(state, input any) (bool, any)) porcupine.Model {
+func (l *Limit) Model(init any, step func(state, input any) (bool, any)) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return init },
 		Step: func(state, input, _ any) (bool, any) {
@@ -100,6 +130,9 @@ func (l *Limit) Model(init model.State, step func(state, input any) (bool, any))
 		},
 		Hash: func(state any) uint64 {
 			s, _ := state.(model.State)
+			if p, isProgress := state.(progress); isProgress {
+				s = p.state
+			}
 			return uint64(s) * oddMultiplier //nolint:gosec // only the bit pattern matters
 		},
 	}

@@ -70,8 +70,9 @@ Maelstrom stored tests. It may be JSON, EDN, CSV, Jepsen's log or history.txt, a
 compressed with gzip or zstd. The format and the model are detected.
 
 For the folder of a run, check runs all checkers of the run's workloads again, including
-those for test coverage. --level chooses another consistency model for them. With a flag
-such as --model, or with an isolation level, check looks only at the run's operations.
+those for test coverage. --level chooses another consistency model for them, and --engine
+another algorithm. With a flag such as --model, or with an isolation level, check looks only
+at the run's operations.
 
 On a terminal it prints what went wrong and the verdict, as run does. Into a pipe it prints
 a line for each history with file, verdict, model, engine, number of operations and
@@ -150,7 +151,7 @@ func (f *checkFlags) parse(cmd *cobra.Command) error {
 	if !strings.EqualFold(f.model, "auto") {
 		f.spec = model.Spec{Name: f.model}
 	}
-	f.alone = f.spec.Name != "" || f.engine != linear.Auto || f.format != "auto" || f.initial != "" || cmd.Flags().Changed("level") ||
+	f.alone = f.spec.Name != "" || f.format != "auto" || f.initial != "" || cmd.Flags().Changed("level") ||
 		len(f.ignore) > 0 || len(f.ignoreOps) > 0 || f.clients != 0 || !f.names.IsZero() || len(f.replies) > 0
 	var err error
 	if f.bytes, err = options.ParseSize(f.memory); err != nil {
@@ -282,7 +283,7 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 func (f *checkFlags) checkOne(ctx context.Context, env *Env, path string, joined []string) (recorded.Checked, error) {
 	o, all := f.options(), append([]string{path}, joined...)
 	o.Join, o.InFolder = joined, !f.arguments[path]
-	o.SecondOpinion, o.SecondOpinionOnRuns = f.page != "", !f.several
+	o.SecondOpinion, o.SecondOpinionOnRuns = f.page != "", !f.several || len(f.arguments) == 1 && f.alone
 	if slices.Contains(all, "-") {
 		var stop func()
 		o.Stdin, stop = limitedInput(ctx, f.watchdog.Counted(env.Stdin), f.timeout)

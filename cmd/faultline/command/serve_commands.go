@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -24,11 +25,7 @@ type childCommands struct{ served string }
 
 // Check runs `faultline check`. It writes no files.
 func (childCommands) Check(ctx context.Context, run, modelName, engine string) (rundir.Results, error) {
-	args := []string{"check", "--json"}
-	if modelName != "auto" && modelName != "" || engine != linear.Auto {
-		args = append(args, "--model="+modelName, "--engine="+engine)
-	}
-	out, err := inChild(ctx, append(args, "--", run)...)
+	out, err := inChild(ctx, "check", "--json", "--model="+cmp.Or(modelName, "auto"), "--engine="+cmp.Or(engine, linear.Auto), "--", run)
 	if err != nil {
 		return rundir.Results{}, err
 	}

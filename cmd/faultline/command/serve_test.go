@@ -106,6 +106,24 @@ func TestServeChecksAgain(t *testing.T) {
 	}
 }
 
+// TestServeKeepsTheRunWithAnotherEngine checks that an engine changes neither the level nor the other checks.
+func TestServeKeepsTheRunWithAnotherEngine(t *testing.T) {
+	for flags, verdict := range map[string]string{
+		"--bug start-needs-snapshot --seed 1":                                              "invalid",
+		"--workload lock,register,cache --nemesis partition --opt vary=false --seed 1":     "valid",
+		"--opt reads=local --level promised --nemesis partition --opt vary=false --seed 1": "valid",
+	} {
+		dir := t.TempDir()
+		run := simulated(t, dir, flags)
+		page := served(t, serving(t, dir)+"runs/"+run+"/check", url.Values{"model": {"auto"}, "engine": {"porcupine"}})
+		_, checked, _ := strings.Cut(page, "Checked again just now")
+		badge, _, _ := strings.Cut(checked, "</span>")
+		if !strings.HasSuffix(badge, ">"+verdict) || !strings.Contains(checked, "<option selected>porcupine") {
+			t.Errorf("%s: expected %s and the chosen engine, got\n%s", flags, verdict, checked)
+		}
+	}
+}
+
 // TestServeShowsTheCommandsReport checks that a run without its index.html has the page that `faultline report`
 // writes, and that the run's archive is enough to write this page.
 func TestServeShowsTheCommandsReport(t *testing.T) {

@@ -17,12 +17,11 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/auto"
 	"github.com/faultline-dev/faultline/checker/consistency"
-	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/zstd"
 	"github.com/faultline-dev/faultline/internal/run/judge"
 	"github.com/faultline-dev/faultline/reports"
-	"github.com/faultline-dev/faultline/reports/crosscheck"
+	"github.com/faultline-dev/faultline/reports/drawings"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -81,7 +80,7 @@ type Checked struct {
 	test     *rundir.Test // of a run
 	dir      string
 	opinion  *rundir.SecondOpinion // of a plain history file
-	drawable *crosscheck.Drawable
+	drawable *drawings.Drawable
 }
 
 // runCheckers is an upper bound for the number of checkers of a run.
@@ -131,7 +130,7 @@ func runLevel(lab faultline.Lab, folder *rundir.Folder, o *Options) (level strin
 	if err != nil || !o.OperationsOnly {
 		return "", !o.OperationsOnly
 	}
-	plain := o.Model.Name == "" && cmp.Or(o.Engine, linear.Auto) == linear.Auto && cmp.Or(o.Format, "auto") == "auto" && o.Initial == "" &&
+	plain := o.Model.Name == "" && cmp.Or(o.Format, "auto") == "auto" && o.Initial == "" &&
 		len(o.Ignore)+len(o.IgnoreOps)+len(o.Replies)+o.Clients == 0 && o.Names.IsZero()
 	o.Clients = cmp.Or(o.Clients, max(0, t.Concurrency))
 	g, err := consistency.ParseLevel(o.Level)
@@ -237,7 +236,7 @@ func (c *Checked) checkWorkload(ctx context.Context, lab faultline.Lab, folder *
 	if err != nil {
 		return err
 	}
-	res, h, err := lab.Check(ctx, folder, rundir.CheckBudget{Timeout: o.Timeout, Memory: o.Memory}, level)
+	res, h, err := lab.Check(ctx, folder, rundir.CheckBudget{Timeout: o.Timeout, Memory: o.Memory, Engine: o.Engine}, level)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/auto"
+	"github.com/faultline-dev/faultline/checker/porcupine/crosscheck"
 	"github.com/faultline-dev/faultline/checker/usermodel"
 	"github.com/faultline-dev/faultline/checker/usermodel/declared"
 	"github.com/faultline-dev/faultline/clients"
@@ -18,7 +19,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/base/secrets"
 	"github.com/faultline-dev/faultline/internal/base/shell"
-	"github.com/faultline-dev/faultline/reports/crosscheck"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -77,7 +77,7 @@ func (c *Checked) checkWithClient(ctx context.Context, lab faultline.Lab, folder
 	if c.Result.Verdict == checker.Unknown && detail.Legal == detail.Keys { // Porcupine's verdict would mislead
 		return nil
 	}
-	if c.opinion = crosscheck.OfUserModel(detail); c.opinion != nil {
+	if c.opinion = rundir.OpinionOfUserModel(detail); c.opinion != nil {
 		subject := crosscheck.Subject{History: c.History, Model: declared.Workload}
 		c.drawable = o.drawable(subject, *c.opinion)
 	}

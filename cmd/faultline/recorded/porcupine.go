@@ -8,8 +8,9 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/auto"
+	"github.com/faultline-dev/faultline/checker/porcupine/crosscheck"
 	"github.com/faultline-dev/faultline/internal/run/judge"
-	"github.com/faultline-dev/faultline/reports/crosscheck"
+	"github.com/faultline-dev/faultline/reports/drawings"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -27,13 +28,13 @@ func (c *Checked) askAboutRun(ctx context.Context, t rundir.Test, res *rundir.Re
 	defer cancel()
 	judge.SecondOpinion(ctx, t, c.History, res)
 	if res.Porcupine != nil {
-		c.drawable = o.drawable(crosscheck.OfRun(t, *res, c.History), *res.Porcupine)
+		c.drawable = o.drawable(rundir.SubjectOf(t, *res, c.History), *res.Porcupine)
 	}
 }
 
 // drawable returns what Porcupine needs to draw the violations that it has confirmed.
-func (o Options) drawable(subject crosscheck.Subject, found rundir.SecondOpinion) *crosscheck.Drawable {
-	return &crosscheck.Drawable{Subject: subject, Violations: slices.Clone(found.Violations), Timeout: o.Timeout}
+func (o Options) drawable(subject crosscheck.Subject, found rundir.SecondOpinion) *drawings.Drawable {
+	return &drawings.Drawable{Subject: subject, Violations: slices.Clone(found.Violations), Timeout: o.Timeout}
 }
 
 // askAboutOperations lets Porcupine check a plain history, if its verdict is one on linearizability.
@@ -53,16 +54,17 @@ func (c *Checked) askAboutOperations(ctx context.Context, o Options) {
 		reason = "the verdict depends on replies or options that its model lacks"
 	}
 	if reason != "" {
-		c.opinion = &rundir.SecondOpinion{NotRun: reason}
+		c.opinion = &rundir.SecondOpinion{Answer: crosscheck.Answer{NotRun: reason}}
 		return
 	}
 	subject := crosscheck.Subject{History: l.History, Model: l.Model}
-	found := subject.Ask(ctx, crosscheck.Findings{Anomalies: l.Result.Anomalies, Verdict: crosscheck.VerdictsOf(l.Result)})
+	ours := crosscheck.Findings{Anomalies: l.Result.Anomalies, Verdict: crosscheck.VerdictsOf(l.Result)}
+	found := rundir.SecondOpinion{Answer: subject.Ask(ctx, ours)}
 	c.opinion, c.drawable = &found, o.drawable(subject, found)
 	for i, v := range found.Violations {
 		found.Violations[i].Ops = l.Original(v.Ops)
 	}
-	if len(found.Disagreed) > 0 && !crosscheck.Confirms(found, l.Result.Anomalies) {
-		c.Result.Verdict, c.Result.Reason = checker.Unknown, crosscheck.Disagreement(found)
+	if len(found.Disagreed) > 0 && !found.Confirms(l.Result.Anomalies) {
+		c.Result.Verdict, c.Result.Reason = checker.Unknown, found.Disagreement()
 	}
 }

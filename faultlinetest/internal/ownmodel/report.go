@@ -12,12 +12,13 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/porcupine/crosscheck"
 	"github.com/faultline-dev/faultline/checker/usermodel"
 	"github.com/faultline-dev/faultline/checker/usermodel/declared"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports"
-	"github.com/faultline-dev/faultline/reports/crosscheck"
+	"github.com/faultline-dev/faultline/reports/drawings"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
@@ -62,9 +63,9 @@ func (c Checked) Explain(ctx context.Context, title string) (e Explanation, _ er
 	detail, _ := found.Detail.(usermodel.Detail)
 	// The other parts were not all searched, so Porcupine's sentence counts only the illegal ones.
 	detail.Keys = max(1, detail.Illegal)
-	opinion := crosscheck.OfUserModel(detail)
+	opinion := rundir.OpinionOfUserModel(detail)
 	subject := crosscheck.Subject{History: x.History, Model: declared.Workload, Names: x.names}
-	e.Source.Results.Porcupine, e.Source.Drawable = opinion, &crosscheck.Drawable{Subject: subject, Violations: opinion.Violations}
+	e.Source.Results.Porcupine, e.Source.Drawable = opinion, &drawings.Drawable{Subject: subject, Violations: opinion.Violations}
 	e.Lines = slices.Concat([]string{"not linearizable: " + plain.Clean(found.Anomalies[0].Explain)},
 		c.witnessLines(illegal), c.faultLines(found.Anomalies[0].Time))
 	return e, nil

@@ -169,8 +169,9 @@ func (j Job) Workload() (*workloads.Instance, error) {
 	switch {
 	case err != nil:
 		return nil, j.refusal(err)
-	case j.test.Engine != "" && j.test.Engine != "auto" && !Linear(w.Model, w.Promise):
-		return nil, badinput.Errorf("--engine %s checks only the linearizability of the workloads register, set, counter and queue; omit it", j.test.Engine)
+	case !hasEngine(j.test.Engine, w.Model, w.Promise):
+		return nil, badinput.Errorf("--engine %s cannot check this run: the engines decide the linearizability of register, set, counter and queue, "+
+			"and porcupine also that of lock, cache and cache-aside; omit it", j.test.Engine)
 	case j.script != nil:
 		w.Main, w.Final = script{ops: j.script, workload: w}, nil
 		return w, nil

@@ -7,6 +7,8 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/checker/linear"
+	"github.com/faultline-dev/faultline/checker/porcupine/crosscheck"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
@@ -70,8 +72,12 @@ func PromisedLevel(s clients.System, w workloads.Workload, o options.Values) (op
 	return spec.LevelOptionOf(s), consistency.Promised
 }
 
-// Linear reports whether the verdict of a run comes from package linear, whose engine can be chosen.
-func Linear(model string, p checker.Promise) bool {
+// hasEngine reports whether an engine can check a run. Porcupine does so at each level, although a weaker level
+// keeps its own checker for the verdict.
+func hasEngine(engine, model string, p checker.Promise) bool {
+	if engine == "" || engine == linear.Auto || engine == linear.Porcupine && crosscheck.Knows(model) {
+		return true
+	}
 	return slices.Contains([]string{"cas-register", "set", "counter", "queue"}, model) && !p.Checked.Weak() && (!p.Merged || p.Checked.Model != "")
 }
 

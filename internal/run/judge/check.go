@@ -18,6 +18,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/checker/health/logs"
 	"github.com/faultline-dev/faultline/checker/health/recovery"
+	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/checker/stats"
 	"github.com/faultline-dev/faultline/checker/usermodel"
 	"github.com/faultline-dev/faultline/clients"
@@ -26,7 +27,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/internal/run/judge/classify"
 	"github.com/faultline-dev/faultline/internal/run/judge/paths"
-	"github.com/faultline-dev/faultline/reports/crosscheck"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 	"github.com/faultline-dev/faultline/workloads"
@@ -101,8 +101,11 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 	checkers := slices.Concat(e.checkers(w),
 		[]checker.Checker{faults.Observed(), recovery.New(), coverageOf(w, e.Test), logs.New(e.Logs, LogPatterns(e.Test)...)})
 	var err error
-	for _, c := range checkers {
+	for i, c := range checkers {
 		r := check(ctx, c, e.History, e.Test.Check.Timeout)
+		if i == 0 && isForPorcupine(e.Test) {
+			r = e.byPorcupine(ctx, r, &res)
+		}
 		found[r.Checker] = r.Detail
 		res.Warnings = append(res.Warnings, r.Notes...)
 		res.Guarded = res.Guarded || r.Checker == safeguards.Name && r.Figures[safeguards.Tested] > 0
@@ -112,7 +115,7 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 		err = errors.Join(err, res.Add(r))
 	}
 	if own, isOwn := found[usermodel.Name].(usermodel.Detail); isOwn {
-		res.Porcupine = crosscheck.OfUserModel(own)
+		res.Porcupine = rundir.OpinionOfUserModel(own)
 		if own.Err != nil && ctx.Err() == nil {
 			err = errors.Join(err, badinput.Mark(own.Err))
 		}
@@ -128,6 +131,10 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 	}
 	res.Exchanges = e.Exchanges
 	err = errors.Join(err, classified(w, e).Anomalies(ctx, &res))
+	if isForPorcupine(e.Test) {
+		res.Porcupine.Weaker = len(res.Limitations) > 0 && len(res.Anomalies) == 0
+		res.NoteOtherRules()
+	}
 	e.addRollbacks(&res)
 	problems := faults.Problems(e.History)
 	if e.unbounded != "" {
@@ -216,6 +223,9 @@ func measure(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.
 
 // BudgetOf returns the limits of each checker of a run.
 func BudgetOf(t rundir.Test) checker.Budget {
+	if isForPorcupine(t) {
+		t.Engine = "" // the workload's checker only explains what Porcupine finds; see byPorcupine
+	}
 	return checker.Budget{Time: t.Check.Timeout, Memory: t.Check.Memory, Engine: t.Engine}
 }
 
@@ -228,6 +238,9 @@ func CheckFolder(ctx context.Context, w workloads.Workload, f *rundir.Folder, li
 		return rundir.Results{}, nil, err
 	}
 	t.Check = limits
+	if limits.Engine != "" && limits.Engine != linear.Auto {
+		t.Engine = limits.Engine
+	}
 	h, err := f.History()
 	if err != nil {
 		return describe(t), nil, err

@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/checker/model"
+	"github.com/faultline-dev/faultline/checker/porcupine/crosscheck"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads/register"
 )
@@ -74,8 +75,8 @@ p1 read 1      |-|`
 	}{
 		{"lock", checker.Promise{Lock: "exclusion"}, twoHolders, "confirms that the only key is not linearizable."},
 		{"lock", checker.Promise{Lock: "exclusion-within-lease"}, strings.Replace(twoHolders, "lease=2", "lease=3", 1), "finds the only key linearizable as a lock."},
-		{"cas-register", sequential, staleRead, "1 key with anomalies is not linearizable. It cannot check weaker models."},
-		{"cas-register", sequential, freshRead, "did not run, because it checks only linearizability"},
+		{"cas-register", sequential, staleRead, "finds that the only key is not linearizable. The verdict is about a weaker promise."},
+		{"cas-register", sequential, freshRead, "finds the only key linearizable."},
 	} {
 		h, err := checkertest.Parse(c.history)
 		if err != nil {
@@ -98,7 +99,7 @@ p1 read 1      |-|`
 
 func TestADisagreementConcernsOnlyItsKey(t *testing.T) {
 	t.Parallel()
-	on := func(key string) []rundir.Violation { return []rundir.Violation{{Key: key}} }
+	on := func(key string) []crosscheck.Violation { return []crosscheck.Violation{{Key: key}} }
 	const valid, invalid, unknown = checker.Valid, checker.Invalid, checker.Unknown
 	for name, c := range map[string]struct {
 		opinion            rundir.SecondOpinion
@@ -125,10 +126,10 @@ func TestADisagreementConcernsOnlyItsKey(t *testing.T) {
 	}
 }
 
-func TestWhenPorcupineIsAsked(t *testing.T) {
-	const fresh, stale = "1 n1 write k 1; 2 n1 read k 1", "1 n1 write k 1; 2 n1 read k null"
+func TestPorcupineChecksAllKeysWhateverWasChecked(t *testing.T) {
+	const fresh, stale = "1 n1 write k 1; 2 n1 read k 1; 1 n1 write j 1", "1 n1 write k 1; 2 n1 read k null; 1 n1 write j 1"
 	unknown := func(r *rundir.Results) { r.Checks[0].Verdict = checker.Unknown }
-	limited := func(r *rundir.Results) { r.Limitations = make([]rundir.Anomaly, 1) }
+	limited := func(r *rundir.Results) { r.Limitations, r.Anomalies = make([]rundir.Anomaly, 1), nil }
 	until := func(r *rundir.Results) { r.Consistency.Level.Until = "crash" }
 	other := func(name string, ops ...int) func(*rundir.Results) {
 		return func(r *rundir.Results) {
@@ -137,32 +138,80 @@ func TestWhenPorcupineIsAsked(t *testing.T) {
 		}
 	}
 	for i, c := range []struct {
-		text   string
-		change func(*rundir.Results)
-		asked  bool
+		text    string
+		change  func(*rundir.Results)
+		illegal int
+		drawn   string // the anomaly of the first violation
+		weaker  bool
 	}{
-		{fresh, func(*rundir.Results) {}, true},
-		{"", func(r *rundir.Results) { r.Checks[0].Verdict = checker.Valid }, false},
-		{fresh, unknown, false},
-		{stale, unknown, true},
-		{fresh, limited, false},
-		{stale, limited, true},
-		{fresh, until, false},
-		{stale, until, true},
-		{stale, other("diverged", 0, 2), true},
-		{stale, other("diverged"), false},
-		{stale, other("version-conflict", 0, 2), false},
+		{fresh, func(*rundir.Results) {}, 0, "", false},
+		{fresh, unknown, 0, "", false},
+		{stale, unknown, 1, "lost-write", false},
+		{fresh, limited, 0, "", true},
+		{stale, limited, 1, "lost-write", true},
+		{fresh, until, 0, "", true},
+		{stale, until, 1, "lost-write", true},
+		{stale, other("diverged", 0, 4), 1, "diverged", true},
+		{stale, other("diverged"), 1, "lost-write", true},
+		{stale, other("version-conflict", 0, 4), 1, "lost-write", true},
 	} {
 		e := evidenceOf(t, c.text)
 		res := judged(t, register.Workload(), e)
 		c.change(&res)
+		before := res.Verdict
 		SecondOpinion(t.Context(), rundir.Test{Model: "other"}, e.History, &res)
 		if res.Porcupine != nil {
 			t.Fatalf("without a model: got %v", res.Porcupine)
 		}
 		SecondOpinion(t.Context(), rundir.Test{Model: "cas-register"}, e.History, &res)
-		if o := res.Porcupine; (o.NotRun == "") != c.asked || o.OtherRules {
-			t.Errorf("case %d: got %+v", i, *o)
+		o, drawn := res.Porcupine, ""
+		if len(o.Violations) > 0 {
+			drawn = o.Violations[0].Anomaly
+		}
+		if o.Keys != 2 || o.Illegal != c.illegal || o.Legal != 2-c.illegal || drawn != c.drawn || o.Weaker != c.weaker {
+			t.Errorf("case %d: got %#v", i, *o)
+		}
+		if res.Verdict != before || o.OtherRules {
+			t.Errorf("case %d: the verdict has changed from %v to %v, with %#v", i, before, res.Verdict, *o)
+		}
+	}
+}
+
+func TestPorcupineHasNoOperationsToCheck(t *testing.T) {
+	e := evidenceOf(t, "")
+	res := judged(t, register.Workload(), e)
+	SecondOpinion(t.Context(), rundir.Test{Model: "cas-register"}, e.History, &res)
+	if res.Porcupine.NotRun == "" {
+		t.Errorf("got %#v", *res.Porcupine)
+	}
+}
+
+func TestTheVerdictWithPorcupineAsTheEngine(t *testing.T) {
+	t.Parallel()
+	invalid := func(name string) checker.Result {
+		return checker.Result{Verdict: checker.Invalid, Anomalies: []checker.Anomaly{{Name: name, Key: "x"}}}
+	}
+	valid, open := checker.Result{Verdict: checker.Valid}, checker.Result{Reason: "no client acquired a lock"}
+	for name, c := range map[string]struct {
+		own    checker.Result
+		answer crosscheck.Answer
+		want   checker.Verdict
+		reason string
+	}{
+		"all keys are legal":   {valid, crosscheck.Answer{Keys: 2, Legal: 2, Agreed: 2}, checker.Valid, ""},
+		"an undecided key":     {valid, crosscheck.Answer{Keys: 2, Legal: 1, Agreed: 1}, checker.Unknown, "did not decide 1 of 2 keys"},
+		"no model fits":        {valid, crosscheck.Answer{NotRun: "of this"}, checker.Unknown, "because of this"},
+		"a disagreement":       {valid, crosscheck.Answer{Keys: 1, Illegal: 1, Disagreed: []string{"x"}}, checker.Unknown, "disagrees"},
+		"a violation":          {invalid(locks.DoubleHold), crosscheck.Answer{Keys: 2, Illegal: 1, Agreed: 1}, checker.Invalid, ""},
+		"an unconfirmed one":   {invalid(locks.DoubleHold), crosscheck.Answer{Keys: 1}, checker.Unknown, "did not decide 1 of 1 key"},
+		"another rule":         {invalid(locks.StuckLock), crosscheck.Answer{Keys: 1, Legal: 1}, checker.Invalid, ""},
+		"nothing was tested":   {open, crosscheck.Answer{Keys: 1, Legal: 1}, checker.Unknown, open.Reason},
+		"only Porcupine knows": {open, crosscheck.Answer{Keys: 1, Illegal: 1}, checker.Invalid, ""},
+	} {
+		r := decided(rundir.Test{Model: "lock"}, c.own, c.answer)
+		hasProof := len(r.Anomalies) > 0
+		if r.Verdict != c.want || !strings.Contains(r.Reason, c.reason) || r.Engine != linear.Porcupine || hasProof != (c.want == checker.Invalid) {
+			t.Errorf("%s: got %+v", name, r)
 		}
 	}
 }

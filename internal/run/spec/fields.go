@@ -83,7 +83,7 @@ func (t *Test) Fields() []Field {
 			_, err := options.ParseSize(s)
 			return s, err
 		}),
-		field("engine", &t.Engine, "", "algorithm that decides linearizability: auto, fast, search or porcupine (default: auto, with Porcupine as a second opinion on real nodes)", engine),
+		field("engine", &t.Engine, "", "algorithm that decides linearizability: auto, fast, search or porcupine (default: auto, with Porcupine as a second opinion)", engine),
 		field("online", &t.Online, "", "check during the run, and stop at the first violation", boolean),
 		field("keep-data", &t.KeepData, "", "store the data folders of the nodes in the run's folder", boolean),
 		t.seed(),

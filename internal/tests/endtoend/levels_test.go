@@ -127,9 +127,9 @@ func TestPorcupineDecidesAlone(t *testing.T) {
 			t.Errorf("reads=%s: %v, %v", reads, run, err)
 		}
 	}
-	test.Options["level"] = "causal"
+	test.Options["level"], test.Engine = "causal", "search"
 	if _, err := lab.Run(t.Context(), test); !errors.Is(err, faultline.ErrInput) {
-		t.Errorf("Porcupine accepted the level causal: %v", err)
+		t.Errorf("the engine search accepted the level causal: %v", err)
 	}
 }
 

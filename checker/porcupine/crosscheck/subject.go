@@ -29,16 +29,27 @@ type Subject struct {
 	Names   actors.Names
 }
 
+// Knows reports whether Porcupine has a model for the workload of a run, given the name that the run has stored.
+func Knows(model string) bool {
+	return Decides(model) || slices.Contains([]string{"set", "counter", "queue"}, model)
+}
+
+// Decides reports whether Porcupine can be expected to decide each key of a run. In sets, counters and queues,
+// the order of early operations still matters much later, so it often reaches its limits.
+func Decides(model string) bool {
+	return slices.Contains([]string{"cas-register", lockModel, cacheModel, cacheAsideModel}, model)
+}
+
 // key is what Porcupine can check of one key.
 type key struct {
 	// whole is legal if the key has kept the promise.
-	whole object
+	whole Object
 	// parts returns small objects around a witness. Each is sound: if a part is illegal, then so is the whole.
 	// So the witness is only a hint. A wrong witness gives legal parts, and never a violation.
-	parts func(w witness) []object
+	parts func(w witness) []Object
 	// excuses is nil unless the promise is weaker than a legal whole. Then the key has also kept the
 	// promise if all these objects are legal.
-	excuses iter.Seq[object]
+	excuses iter.Seq[Object]
 }
 
 // witness has the indexes of the operations that prove an anomaly.
@@ -99,7 +110,7 @@ func (s Subject) witnesses(events []int) (ids []int, of map[int]witness) {
 // modelKey returns a key for a model of package model.
 func (s Subject) modelKey(spec model.Spec, ops []int) (key, error) {
 	h, m := s.History, spec.New(s.History)
-	o := object{machine: m, describe: s.describe}
+	o := Object{Machine: m, Describe: s.describe}
 	for _, i := range ops {
 		op, effect, err := m.Decode(i)
 		if err != nil {
@@ -107,9 +118,9 @@ func (s Subject) modelKey(spec model.Spec, ops []int) (key, error) {
 		}
 		switch effect {
 		case model.Must:
-			o.calls = append(o.calls, call{op, i, h.Invoke(i), h.Done(i)})
+			o.Calls = append(o.Calls, Call{op, i, h.Invoke(i), h.Done(i)})
 		case model.May:
-			o.calls = append(o.calls, call{op, i, h.Invoke(i), history.Forever})
+			o.Calls = append(o.Calls, Call{op, i, h.Invoke(i), history.Forever})
 		case model.Drop:
 		}
 	}
@@ -119,7 +130,7 @@ func (s Subject) modelKey(spec model.Spec, ops []int) (key, error) {
 	case spec.Name == "set":
 		return s.setKey(o), nil
 	}
-	return key{whole: o, parts: func(w witness) []object { return []object{o.until(w)} }}, nil
+	return key{whole: o, parts: func(w witness) []Object { return []Object{o.until(w)} }}, nil
 }
 
 // until returns the calls up to the end of a witness, without the reads that are not in the witness.
@@ -127,25 +138,25 @@ func (s Subject) modelKey(spec model.Spec, ops []int) (key, error) {
 // This part is sound for every model. Take a legal order of the whole, and cut it at that time. What is left
 // has all calls that had returned, and some of those that were in progress, which the part makes optional.
 // The order also stays legal without a read, since a read does not change the state.
-func (o object) until(w witness) object {
+func (o Object) until(w witness) Object {
 	end := history.Forever
-	for _, c := range o.calls {
-		if w[c.source] && !c.optional() && (end == history.Forever || c.to > end) {
-			end = c.to
+	for _, c := range o.Calls {
+		if w[c.Source] && !c.Optional() && (end == history.Forever || c.To > end) {
+			end = c.To
 		}
 	}
-	part := o.only(func(c call) bool { return c.from <= end && (!c.op.Pure || w[c.source]) })
-	for i, c := range part.calls {
-		if c.to > end {
-			part.calls[i].to = history.Forever
+	part := o.only(func(c Call) bool { return c.From <= end && (!c.Op.Pure || w[c.Source]) })
+	for i, c := range part.Calls {
+		if c.To > end {
+			part.Calls[i].To = history.Forever
 		}
 	}
 	return part
 }
 
 // describe returns the text of a call that is an operation of the history, such as "read 39".
-func (s Subject) describe(c call) string {
-	h, i := s.History, c.source
+func (s Subject) describe(c Call) string {
+	h, i := s.History, c.Source
 	switch {
 	case h.F(i) == "contains" && h.Out(i) == history.True:
 		return "found " + s.text(h.In(i))
@@ -161,11 +172,3 @@ func (s Subject) describe(c call) string {
 
 // text formats a value of the history.
 func (s Subject) text(v history.Value) string { return model.Text(s.History, v) }
-
-// keyName returns the name of a key for a sentence.
-func keyName(name string) string {
-	if name == "" {
-		return "the only key"
-	}
-	return "key " + checker.Short(name)
-}

@@ -1,8 +1,7 @@
-package crosscheck
+package drawings
 
 import (
 	"context"
-	"errors"
 	"html"
 	"os"
 	"os/exec"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/linear"
 	"github.com/faultline-dev/faultline/checker/model"
+	"github.com/faultline-dev/faultline/checker/porcupine/crosscheck"
 	"github.com/faultline-dev/faultline/checker/porcupine/drawing"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/actors"
@@ -41,14 +41,14 @@ func hostilePage(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := Subject{History: h, Model: "register", Names: actors.Names{Clients: 10}}
-	o := s.Ask(t.Context(), Findings{Anomalies: linear.Check(t.Context(), h, model.Register()).Anomalies})
+	s := crosscheck.Subject{History: h, Model: "register", Names: actors.Names{Clients: 10}}
+	o := s.Ask(t.Context(), crosscheck.Findings{Anomalies: linear.Check(t.Context(), h, model.Register()).Anomalies})
 	if len(o.Violations) != 1 {
 		t.Fatalf("got %+v, expected one violation", o)
 	}
 	var page strings.Builder
-	drawings, err := Drawable{Subject: s, Violations: o.Violations}.Draw(t.Context(), []int{0})
-	if err := errors.Join(err, drawing.Write(&page, drawings...)); err != nil {
+	drawings := Drawable{Subject: s, Violations: o.Violations}.Draw(t.Context(), []int{0})
+	if err := drawing.Write(&page, drawings...); err != nil {
 		t.Fatal(err)
 	}
 	return page.String()

@@ -12,8 +12,8 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
-// codeLetGo ends a hold. Unlike a release, it is no request to a node, but a time that the history shows.
-const codeLetGo = codeExpire + 1
+// CodeLetGo ends a hold. Unlike a release, it is no request to a node, but a time that the history shows.
+const CodeLetGo = CodeExpire + 1
 
 // lockKeys returns a function that makes the keys of a lock. If fencing tokens protect the data, several holders
 // are allowed, and the promise is about the data. Otherwise it is about the holders.
@@ -28,14 +28,14 @@ func (s Subject) lockKeys(ctx context.Context) func(ops []int) (key, error) {
 	}
 	return func(ops []int) (key, error) {
 		holders := s.holders(ops, claims, max(1, o.Permits))
-		parts := func(w witness) []object {
+		parts := func(w witness) []Object {
 			// The part is sound, because a legal order stays legal without an acquire and its release.
-			holds := holders.only(func(c call) bool { return w[c.source] })
+			holds := holders.only(func(c Call) bool { return w[c.Source] })
 			data := s.guardedData(ops)
-			if updates := data.only(func(c call) bool { return w[c.source] }); len(updates.calls) > 1 {
+			if updates := data.only(func(c Call) bool { return w[c.Source] }); len(updates.Calls) > 1 {
 				return append(cellKey(data).parts(w), holds) // the witness is about a lost update
 			}
-			return append([]object{holds}, cellKey(data).parts(w)...)
+			return append([]Object{holds}, cellKey(data).parts(w)...)
 		}
 		return key{whole: holders, parts: parts}, ctx.Err() // after the end of ctx, claims may be missing
 	}
@@ -43,13 +43,13 @@ func (s Subject) lockKeys(ctx context.Context) func(ops []int) (key, error) {
 
 // holders returns the acquires and releases of one lock. A release takes effect when the promise stops covering
 // the holder, for example at the end of its lease.
-func (s Subject) holders(ops []int, claims map[int]locks.Claim, permits int) object {
+func (s Subject) holders(ops []int, claims map[int]locks.Claim, permits int) Object {
 	h := s.History
 	m := &semaphore{subject: s, claims: claims, permits: permits, states: [][]int{nil}, ids: map[string]model.State{"[]": 0}}
-	o := object{machine: m, describe: func(c call) string {
-		claim := claims[c.source]
+	o := Object{Machine: m, Describe: func(c Call) string {
+		claim := claims[c.Source]
 		switch {
-		case c.op.Code == codeLetGo:
+		case c.Op.Code == CodeLetGo:
 			return "let go " + claim.Why
 		case claim.Shared:
 			return "acquired the lock for reading"
@@ -58,9 +58,9 @@ func (s Subject) holders(ops []int, claims map[int]locks.Claim, permits int) obj
 	}}
 	for _, i := range ops {
 		if claim, ok := claims[i]; ok {
-			o.calls = append(o.calls,
-				call{model.Op{Code: model.CodeAcquire, A: history.Value(i)}, i, h.Invoke(i), h.Done(i)},
-				call{model.Op{Code: codeLetGo, A: history.Value(i)}, i, claim.Until, claim.Until})
+			o.Calls = append(o.Calls,
+				Call{model.Op{Code: model.CodeAcquire, A: history.Value(i)}, i, h.Invoke(i), h.Done(i)},
+				Call{model.Op{Code: CodeLetGo, A: history.Value(i)}, i, claim.Until, claim.Until})
 		}
 	}
 	return o
@@ -80,7 +80,7 @@ func (*semaphore) Init() model.State { return 0 }
 
 func (m *semaphore) Step(s model.State, op model.Op) (model.State, bool) {
 	acquire, held := int(op.A), slices.Clone(m.states[s])
-	if op.Code == codeLetGo {
+	if op.Code == CodeLetGo {
 		return m.state(slices.DeleteFunc(held, func(i int) bool { return i == acquire })), true
 	}
 	own, others := m.claims[acquire], 0
@@ -120,13 +120,13 @@ func (m *semaphore) DescribeState(s model.State) string {
 
 // guardedData returns the updates of the data that one lock guards. An update has recorded the value that it
 // replaced, so it is a compare-and-set. If it has not recorded that value, it is a write.
-func (s Subject) guardedData(ops []int) object {
+func (s Subject) guardedData(ops []int) Object {
 	h, values := s.History, &names{ids: map[string]history.Value{}}
-	o := object{describe: func(c call) string {
-		if c.op.Code == model.CodeWrite {
-			return "wrote " + values.text(c.op.A)
+	o := Object{Describe: func(c Call) string {
+		if c.Op.Code == model.CodeWrite {
+			return "wrote " + values.text(c.Op.A)
 		}
-		return "replaced " + values.text(c.op.A) + " by " + values.text(c.op.B)
+		return "replaced " + values.text(c.Op.A) + " by " + values.text(c.Op.B)
 	}}
 	initial := history.None
 	written := map[history.Value]bool{}
@@ -140,22 +140,22 @@ func (s Subject) guardedData(ops []int) object {
 		if !hasWrote {
 			wrote = fields["write"]
 		}
-		c := call{model.Op{Code: model.CodeWrite, A: values.id(wrote)}, i, h.Invoke(i), h.Return(i)}
-		written[c.op.A] = true
+		c := Call{model.Op{Code: model.CodeWrite, A: values.id(wrote)}, i, h.Invoke(i), h.Return(i)}
+		written[c.Op.A] = true
 		if hasRead && hasWrote {
-			c.op = model.Op{Code: model.CodeCAS, A: values.id(read), B: c.op.A}
+			c.Op = model.Op{Code: model.CodeCAS, A: values.id(read), B: c.Op.A}
 		}
-		if initial == history.None && c.op.Code == model.CodeCAS && h.Type(i) == history.OK {
-			initial = c.op.A
+		if initial == history.None && c.Op.Code == model.CodeCAS && h.Type(i) == history.OK {
+			initial = c.Op.A
 		}
 		if h.Type(i) != history.Fail {
-			o.calls = append(o.calls, c)
+			o.Calls = append(o.Calls, c)
 		}
 	}
 	if initial == history.None || written[initial] { // only a value that nobody wrote can be older than the history
 		initial = values.id(nil)
 	}
-	o.machine = newCell(initial, values.text)
+	o.Machine = newCell(initial, values.text)
 	return o
 }
 

@@ -1,4 +1,4 @@
-package crosscheck
+package drawings
 
 import (
 	"context"
@@ -6,26 +6,13 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/model"
-	"github.com/faultline-dev/faultline/checker/usermodel"
+	"github.com/faultline-dev/faultline/checker/porcupine/crosscheck"
 	"github.com/faultline-dev/faultline/checker/usermodel/declared"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
-// This file has the results and drawings of a user's own model. A run stores the model's steps around each
+// This file has the drawings of a user's own model. A run stores the model's steps around each
 // violation, so a report needs no program.
-
-// OfUserModel returns what Porcupine has found with a user's model, or nil if it has checked no key.
-func OfUserModel(d usermodel.Detail) *rundir.SecondOpinion {
-	if d.Keys == 0 {
-		return nil
-	}
-	o := &rundir.SecondOpinion{Model: declared.Workload, Keys: d.Keys, Legal: d.Legal, Illegal: d.Illegal}
-	for _, v := range d.Violations {
-		o.Violations = append(o.Violations, rundir.Violation{Anomaly: v.Name, Key: v.Key, Ops: v.Ops, Trace: v.Trace})
-	}
-	return o
-}
 
 // table is a model that knows only the steps of a trace. In an operation, A is its position in the trace.
 type table struct {
@@ -48,38 +35,38 @@ func (t table) DescribeState(s model.State) string {
 }
 
 // traced returns the part that a trace describes, and false if the trace does not fit the history.
-func (s Subject) traced(ctx context.Context, t *declared.Trace) (object, bool) {
+func (x Drawable) traced(ctx context.Context, t *declared.Trace) (crosscheck.Object, bool) {
 	m := table{states: t.States, steps: map[[2]int]int{}}
 	for _, step := range t.Steps {
 		m.steps[[2]int{step[0], step[1]}] = step[2]
 	}
-	o := object{machine: m, describe: s.describeCustom}
+	o := crosscheck.Object{Machine: m, Describe: x.describeCustom}
 	if len(t.Labels) == len(t.Calls) {
-		o.describe = func(c call) string { return t.Labels[c.op.A] }
+		o.Describe = func(c crosscheck.Call) string { return t.Labels[c.Op.A] }
 	}
 	for position, index := range t.Calls {
-		i := s.History.At(index)
+		i := x.History.At(index)
 		if i < 0 || ctx.Err() != nil {
 			return o, false
 		}
-		c := call{op: model.Op{A: history.Value(position)}, source: i, from: s.History.Invoke(i), to: s.History.Return(i)}
+		c := crosscheck.Call{Op: model.Op{A: history.Value(position)}, Source: i, From: x.History.Invoke(i), To: x.History.Return(i)}
 		if slices.Contains(t.Optional, index) {
-			c.to = history.Forever
+			c.To = history.Forever
 		}
-		o.calls = append(o.calls, c)
+		o.Calls = append(o.Calls, c)
 	}
 	return o, true
 }
 
 // describeCustom returns a text such as "append 7 → 3".
-func (s Subject) describeCustom(c call) string {
-	h, i := s.History, c.source
+func (x Drawable) describeCustom(c crosscheck.Call) string {
+	h, i := x.History, c.Source
 	text := h.F(i)
 	if h.In(i) != history.Nil {
-		text += " " + checker.Short(s.text(h.In(i)))
+		text += " " + checker.Short(model.Text(h, h.In(i)))
 	}
 	if h.Type(i) == history.OK {
-		text += " → " + s.text(h.Out(i))
+		text += " → " + model.Text(h, h.Out(i))
 	}
 	return text
 }

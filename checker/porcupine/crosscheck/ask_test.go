@@ -24,7 +24,7 @@ func TestAQuickOpinionGivesUpOnAHardKey(t *testing.T) {
 	found := Findings{Quick: true, Verdict: func(string) checker.Verdict { return checker.Unknown }}
 	began := time.Now()
 	o := Subject{History: h, Model: "register"}.Ask(t.Context(), found)
-	if took := time.Since(began); o.Keys != 2 || o.Legal != 1 || o.Illegal != 0 || took >= otherTime {
+	if took := time.Since(began); o.Keys != 2 || o.Legal != 1 || o.Illegal != 0 || took >= hardTime {
 		t.Errorf("got %+v after %v", o, took)
 	}
 }

@@ -23,31 +23,31 @@ func elementOf(v any) element {
 
 // setKey returns the key of a set. Its whole lacks the optional adds of elements that nobody has seen. That
 // keeps the verdict, because every read is right if such an add had no effect.
-func (s Subject) setKey(o object) key {
+func (s Subject) setKey(o Object) key {
 	seen := map[history.Value]bool{}
-	for _, c := range o.calls {
+	for _, c := range o.Calls {
 		switch {
-		case c.op.Code == model.CodeReadSet:
+		case c.Op.Code == model.CodeReadSet:
 			for _, v := range s.listed(c) {
 				seen[history.Value(model.HashAny(v))] = true //nolint:gosec // as above
 			}
-		case c.op.Code == model.CodeContains && c.op.B == history.True:
-			seen[c.op.A] = true
+		case c.Op.Code == model.CodeContains && c.Op.B == history.True:
+			seen[c.Op.A] = true
 		}
 	}
-	whole := o.only(func(c call) bool { return !c.optional() || c.op.Code != model.CodeAdd || seen[c.op.A] })
-	return key{whole: whole, parts: func(w witness) []object { return s.setParts(o.until(w), w) }}
+	whole := o.only(func(c Call) bool { return !c.Optional() || c.Op.Code != model.CodeAdd || seen[c.Op.A] })
+	return key{whole: whole, parts: func(w witness) []Object { return s.setParts(o.until(w), w) }}
 }
 
 // listed returns the elements that a read of the whole set has returned.
-func (s Subject) listed(c call) []any {
-	list, _ := s.History.Go(s.History.Out(c.source)).([]any)
+func (s Subject) listed(c Call) []any {
+	list, _ := s.History.Go(s.History.Out(c.Source)).([]any)
 	return list
 }
 
 // setParts returns the parts of o for the elements that a witness names: each alone, and then all together.
 // After these come the elements that the witness has only read, and last o itself.
-func (s Subject) setParts(o object, w witness) (parts []object) {
+func (s Subject) setParts(o Object, w witness) (parts []Object) {
 	var named, read []element
 	add := func(to []element, v any) []element {
 		if len(to) == maxElements || slices.Contains(to, elementOf(v)) {
@@ -55,11 +55,11 @@ func (s Subject) setParts(o object, w witness) (parts []object) {
 		}
 		return append(to, elementOf(v))
 	}
-	for _, c := range o.calls {
+	for _, c := range o.Calls {
 		switch {
-		case !w[c.source]:
-		case c.op.Code != model.CodeReadSet:
-			named = add(named, s.History.Go(s.History.In(c.source)))
+		case !w[c.Source]:
+		case c.Op.Code != model.CodeReadSet:
+			named = add(named, s.History.Go(s.History.In(c.Source)))
 		default:
 			for _, v := range s.listed(c) {
 				read = add(read, v)
@@ -82,28 +82,28 @@ func (s Subject) setParts(o object, w witness) (parts []object) {
 //
 // This part is sound: no call on another element changes whether the set has one of these. So a legal order of
 // the whole is legal for the part.
-func (s Subject) projected(o object, elements []element) object {
+func (s Subject) projected(o Object, elements []element) Object {
 	m := subset(elements)
-	part := object{machine: m, describe: func(c call) string {
-		if c.op.Code == model.CodeReadSet {
-			return "read " + m.DescribeState(model.State(c.op.B))
+	part := Object{Machine: m, Describe: func(c Call) string {
+		if c.Op.Code == model.CodeReadSet {
+			return "read " + m.DescribeState(model.State(c.Op.B))
 		}
 		return s.describe(c)
 	}}
-	for _, c := range o.calls {
-		mask, found := m.bit(c.op.A), history.Value(0)
+	for _, c := range o.Calls {
+		mask, found := m.bit(c.Op.A), history.Value(0)
 		switch {
-		case c.op.Code == model.CodeReadSet:
+		case c.Op.Code == model.CodeReadSet:
 			mask = 1<<len(m) - 1
 			for _, v := range s.listed(c) {
 				found |= m.bit(history.Value(model.HashAny(v))) //nolint:gosec // as above
 			}
-		case c.op.Code == model.CodeContains && c.op.B == history.True:
+		case c.Op.Code == model.CodeContains && c.Op.B == history.True:
 			found = mask
 		}
 		if mask != 0 {
-			c.op.A, c.op.B = mask, found
-			part.calls = append(part.calls, c)
+			c.Op.A, c.Op.B = mask, found
+			part.Calls = append(part.Calls, c)
 		}
 	}
 	return part

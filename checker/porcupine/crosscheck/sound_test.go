@@ -47,17 +47,17 @@ func compare(t *testing.T, rng *rand.Rand, s Subject, truth checker.Verdict, ano
 	if truth == checker.Invalid {
 		k.excuses = nil // a violation may need two cached reads, which its part has, but no excuse
 	}
-	if got := k.check(t.Context(), maxBytes); got != truth {
+	if got := k.check(t.Context(), hardBytes); got != truth {
 		fail("Porcupine finds the whole %v, but it is %v", got, truth)
 	}
-	for i := 0; i < 8 && k.whole.check(t.Context(), maxBytes) == checker.Valid; i++ {
+	for i := 0; i < 8 && k.whole.check(t.Context(), hardBytes) == checker.Valid; i++ {
 		w := witness{}
 		for range 1 + rng.IntN(5) {
 			w[rng.IntN(s.History.Len())] = true
 		}
 		for _, part := range k.parts(w) {
-			if part.check(t.Context(), maxBytes) != checker.Valid {
-				fail("the part %v of the witness %v is not sound", part.calls, w)
+			if part.check(t.Context(), hardBytes) != checker.Valid {
+				fail("the part %v of the witness %v is not sound", part.Calls, w)
 			}
 		}
 	}
@@ -273,4 +273,42 @@ func briefly(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	t.Cleanup(cancel)
 	return ctx
+}
+
+// Each of these deletes and expiries may have taken effect just before a set, where nobody sees it. So each would double
+// the orders that Porcupine must refute. TestCachesAgainstTheirChecker shows that the shortcuts keep the verdict.
+func TestACacheWithManyTimeoutsIsRefutedWithoutAHint(t *testing.T) {
+	t.Parallel()
+	const timeouts = 40
+	s := &script{rng: rand.New(rand.NewPCG(7, 8))}
+	for n := range timeouts {
+		v := map[string]any{"v": int64(n), "ttl_ns": int64(2 * time.Millisecond)}
+		s.add(n+1, 10*n, caches.Delete, nil, nil, history.Info)
+		s.add(0, 10*n, caches.Set, v, v, history.OK)
+	}
+	s.add(0, 10*timeouts, caches.Get, nil, int64(1), history.OK)
+	subject := Subject{History: s.history(t), Model: cacheModel, Promise: checker.Promise{NotEarly: true}}
+	k, _ := subject.Inquire(t.Context(), false).key(t.Context(), 0)
+	if got := k.check(t.Context(), EasyBytes); got != checker.Invalid {
+		t.Errorf("got %v", got)
+	}
+}
+
+// Porcupine would have to try each subset of the concurrent sets to refute the whole key.
+func TestAHardCacheIsRefutedAlthoughTheRunHasNoAnomaly(t *testing.T) {
+	t.Parallel()
+	const concurrent = 40
+	s := &script{rng: rand.New(rand.NewPCG(7, 8))}
+	for n := range concurrent + 1 {
+		v := map[string]any{"v": int64(n), "ttl_ns": int64(0)}
+		s.add(n, 10*(n/concurrent), caches.Set, v, v, history.OK)
+	}
+	s.add(0, 20, caches.Get, nil, int64(1), history.OK)
+	subject := Subject{History: s.history(t), Model: cacheModel}
+	if a := subject.Ask(t.Context(), Findings{Quick: true}); a.Verdict() != checker.Unknown {
+		t.Fatalf("Porcupine has decided the whole key, so this test proves nothing: %+v", a)
+	}
+	if a := subject.Ask(t.Context(), Findings{}); a.Illegal != 1 {
+		t.Errorf("got %+v", a)
+	}
 }
