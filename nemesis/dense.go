@@ -39,19 +39,23 @@ type move struct {
 	isLong bool
 	// isFollowed is set if the next partition begins at once, before the node has caught up.
 	isFollowed bool
+	// isAgain cuts off the node of the previous partition.
+	isAgain bool
 }
 
 // movesFor returns the groups of moves that a cluster gets in turn. They have LeastPartitions and LeastChanges.
 func movesFor(nodes int) [][]move {
-	lagging := move{variant: "one", isFollowed: true}
 	groups := [][]move{
 		{{variant: "leader", atLeader: true, isSilent: true}},
-		{{variant: "one", isSilent: true, isLong: true}},
-		{lagging, {variant: "leader", atLeader: true}},
-		{lagging, {variant: "leader", atLeader: true, isLong: true}},
-		{{variant: "leader", atLeader: true}},
+		{
+			{variant: "one", isSilent: true, isLong: true, isFollowed: true},
+			{variant: "one", isAgain: true, isFollowed: true}, // without a reset, TCP would now stay silent for seconds
+			{variant: "leader", atLeader: true},
+		},
+		{{variant: "leader", atLeader: true, isLong: true, isFollowed: true}, {variant: "leader", atLeader: true}},
 		{{variant: "one-way", atLeader: true, isSilent: true}},
 		{{variant: "one-way", isSilent: true}},
+		{{variant: "one", isSilent: true}},
 		{{variant: "bridge"}},
 	}
 	if Minority(nodes) > 1 {
@@ -94,11 +98,11 @@ const (
 	usualFailover = time.Second
 )
 
-// stay returns how long a partition lasts once the system has reacted. A server may take a third of a lease to notice
-// that the lease has ended, and another client must then get the lock.
+// stay returns how long a partition lasts once the system has reacted. A server may take most of a second to notice
+// that a lease has ended, and another client must then get the lock.
 func (p Pace) stay(m move) time.Duration {
 	if m.isLong {
-		return max(2*briefly, p.Lease*3/2)
+		return max(2*briefly, p.Lease+min(p.Lease/2, time.Second))
 	}
 	return briefly
 }

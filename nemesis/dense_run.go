@@ -36,14 +36,15 @@ type densePlayer struct {
 	steps               []*Step
 	measurements        []func() // each waits until the end of a partition is verified
 	partitions, changes int      // so far
+	successor           string   // the node that has just replaced the leader; "" after a recovery
 }
 
 // runDense is Run for a schedule with a Pace.
 func (x *executor) runDense(ctx context.Context, plan Plan) (Plan, error) {
-	quiet, longest := quietEnd(plan.Time), max(plan.Time, plan.Pace.Longest)
+	quiet, longest := quietEnd(plan.Time)/2, max(plan.Time, plan.Pace.Longest)
 	p := &densePlayer{executor: x, pace: *plan.Pace, planned: plan.Time - quiet, last: longest - quiet}
 	x.env.Reactions.EndAt(longest)
-	p.sleepUntil(ctx, quietStart(plan.Time))
+	p.sleepUntil(ctx, quietStart(plan.Time)/2)
 	for m, s := range p.pace.moves(plan.Seed, len(x.env.Nodes())) {
 		if ctx.Err() != nil || p.isOver() {
 			break
@@ -90,6 +91,7 @@ func (p *densePlayer) sleepUntil(ctx context.Context, at time.Duration) {
 // play starts a partition, reverts it, and waits for the recovery. It reports whether the partition has started.
 func (p *densePlayer) play(ctx context.Context, m move, s *Step) bool {
 	targets := p.targets(ctx, m, *s)
+	former := p.env.Reactions.Leaders(ctx)
 	s.At, s.For = round(p.now()), briefly
 	s.Done = &Report{ID: s.ID, Fault: s.Fault, Arg: s.Arg}
 	aimed := *s
@@ -100,7 +102,7 @@ func (p *densePlayer) play(ctx context.Context, m move, s *Step) bool {
 		return false
 	}
 	awaitProbe := p.env.Runtime.Go(func() { p.probe(ctx, s, active, since+manualPatience) })
-	isReplaced := m.atLeader && p.awaitSuccessor(ctx, active.Targets())
+	isReplaced := m.atLeader && p.awaitSuccessor(ctx, active.Targets(), former)
 	p.sleepUntil(ctx, p.now()+p.pace.stay(m))
 	awaitProbe()
 
@@ -124,7 +126,12 @@ func (p *densePlayer) play(ctx context.Context, m move, s *Step) bool {
 
 // targets returns the nodes that a move needs. It returns nil if the variant chooses them itself.
 func (p *densePlayer) targets(ctx context.Context, m move, s Step) []string {
-	if m.variant == "leader" || m.variant == "majorities-ring" {
+	switch {
+	case m.isAgain:
+		return p.steps[len(p.steps)-1].Done.Targets
+	case m.atLeader && p.successor != "": // the old leader may not have stepped down yet
+		return []string{p.successor}
+	case m.variant == "leader", m.variant == "majorities-ring":
 		return nil
 	}
 	nodes := p.env.Nodes()
@@ -139,21 +146,24 @@ func (p *densePlayer) targets(ctx context.Context, m move, s Step) []string {
 	return followers[:1]
 }
 
-// awaitSuccessor waits until a node that is not cut off leads, and has served clients. It reports whether one leads.
-func (p *densePlayer) awaitSuccessor(ctx context.Context, cutOff []string) bool {
-	var successor string
+// awaitSuccessor waits until a node that is not cut off has become the leader, and has served clients. It reports
+// whether one has become the leader. The former leaders may go on claiming that role for a while.
+func (p *densePlayer) awaitSuccessor(ctx context.Context, cutOff, former []string) bool {
+	p.successor = ""
 	isElected := p.await(ctx, failoversAwaited*p.pace.failover(), func(ctx context.Context) bool {
-		for _, node := range p.env.Reactions.Leaders(ctx, cutOff...) {
-			if !slices.Contains(cutOff, node) {
-				successor = node
+		leaders := p.env.Reactions.Leaders(ctx, cutOff...)
+		former = slices.DeleteFunc(former, func(node string) bool { return !slices.Contains(leaders, node) })
+		for _, node := range leaders {
+			if !slices.Contains(cutOff, node) && !slices.Contains(former, node) {
+				p.successor = node
 			}
 		}
-		return successor != ""
+		return p.successor != ""
 	})
 	if isElected {
-		before := p.env.Reactions.ServedBy(successor)
+		before := p.env.Reactions.ServedBy(p.successor)
 		p.await(ctx, p.pace.failover(), func(context.Context) bool {
-			return p.env.Reactions.ServedBy(successor) >= before+servedEnough
+			return p.env.Reactions.ServedBy(p.successor) >= before+servedEnough
 		})
 	}
 	return isElected
@@ -161,6 +171,7 @@ func (p *densePlayer) awaitSuccessor(ctx context.Context, cutOff []string) bool 
 
 // awaitRecovery waits until only one node leads, and all respond. If they never do, the run's last check reports that.
 func (p *densePlayer) awaitRecovery(ctx context.Context) {
+	p.successor = ""
 	late := p.env.Nodes()
 	p.await(ctx, failoversAwaited*p.pace.failover(), func(ctx context.Context) bool {
 		if len(p.env.Reactions.Leaders(ctx)) != 1 {

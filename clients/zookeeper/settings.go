@@ -89,7 +89,7 @@ func waits() []tuning.Setting {
 		{
 			Key: "syncLimit", Usual: "5",
 			Option: options.Option{
-				Name: "sync-limit", Kind: options.Int, Min: "2", Max: "1000", Rounds: "12",
+				Name: "sync-limit", Kind: options.Int, Min: "2", Max: "1000", Rounds: "12", Dense: "8",
 				Doc:   "ticks after which a leader and a silent follower give up on each other",
 				Fixed: "it only has to fit the tick",
 			},

@@ -17,6 +17,9 @@ const (
 	denseTime = 20 * time.Second
 	// slowdown is how much longer than in turns a dense run may then take, as on a busy machine.
 	slowdown = 3
+	// denseRate is the default limit on operations per second. Clients without a limit would take the processors from
+	// the servers and so delay each election, and Redis would answer more than can be checked in the time of a run.
+	denseRate = 2000
 	// slowestFailover is the longest fail-over with which five fit into a run of the usual length.
 	slowestFailover = 5 * time.Second
 )
@@ -52,9 +55,10 @@ func (s setting) densely(p schedule, r nemesis.Request, isTimeGiven bool) schedu
 	return p
 }
 
-// withDenseDefaults returns t with the values that the options of the run and its workloads have in a dense run.
+// withDenseDefaults returns t with the rate of a dense run, and the values that the options of the run and its workloads have there.
 func (j Job) withDenseDefaults(t spec.Test) spec.Test {
 	t = t.Clone()
+	t.Rate = cmp.Or(t.Rate, denseRate)
 	for _, o := range spec.RunOptions() {
 		if o.Dense != "" {
 			t.Options[o.Name] = cmp.Or(t.Options[o.Name], o.Dense)
