@@ -36,7 +36,7 @@ LINT    := $(RARE_GC) GOMEMLIMIT=6GiB $(STATIC) '$(TOOLS)/golangci-lint'
 .PHONY: help build test test-long race mutants integration suites lint fmt verify conformance controls sim soak-sim soak exhaustive agree fuzz cover ci clean
 
 # The ten targets that a contributor needs first.
-FIRST := build test integration lint fmt verify docs sim bench ci
+FIRST := build core test integration lint fmt verify docs sim ci
 describe = grep -hE '^$(1):.*\#\#' $(MAKEFILE_LIST) | sed -E 's/:.*\#\# /\t/' | expand -t 16
 help:
 	@$(foreach target,$(FIRST),$(call describe,$(target));)
@@ -58,6 +58,10 @@ demo: ## test the bundled Raft store under faults for 10 s, and build bin/faultl
 	@bin/demo/faultline run; code=$$?; rm -r bin/demo; \
 	echo; echo "Now building the support for containers, ZooKeeper, Redis, etcd and the other systems."; \
 	$(MAKE) -s build && echo "bin/faultline is ready." && exit $$code
+
+.PHONY: core
+core: build ## build faultline, and test a lock, a register and a cache on ZooKeeper, Redis, etcd and Raft; needs Docker
+	bin/faultline suite core
 
 PREFIX ?= $(HOME)/.local
 install: build ## copy the binary to PREFIX/bin, by default ~/.local/bin

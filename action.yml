@@ -3,7 +3,7 @@ description: Run a suite or a hunt of faultline, and keep its reports.
 inputs:
   args:
     description: >-
-      The arguments of faultline, such as "suite etcd" or "hunt --system etcd --for 20m". Quotes group words;
+      The arguments of faultline, such as "suite core" or "hunt --system etcd --for 20m". Quotes group words;
       nothing is expanded. Without arguments, the action only puts faultline into the PATH of later steps.
     default: ""
   shrink:

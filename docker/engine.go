@@ -34,6 +34,7 @@ func Open(ctx context.Context) (*client.Client, error) {
 func noEngine(err error) error {
 	advice := "start Docker or set DOCKER_HOST"
 	if _, docker := exec.LookPath("docker"); docker != nil {
+		advice = "install Docker (https://docs.docker.com/get-started/get-docker/) and start it, or set DOCKER_HOST"
 		if _, podman := exec.LookPath("podman"); podman == nil {
 			advice = "start Podman's API with `systemctl --user start podman.socket`, or set DOCKER_HOST"
 		}

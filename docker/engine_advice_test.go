@@ -14,3 +14,10 @@ func TestAUserOutsideTheGroupIsNotToldToStartDocker(t *testing.T) {
 		t.Error(advice)
 	}
 }
+
+func TestAUserWithoutDockerIsToldToInstallIt(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	if advice := noEngine(errors.New("no such file")).Error(); !strings.Contains(advice, "install Docker (https://") {
+		t.Error(advice)
+	}
+}

@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [zookeeper, redis, etcd, raft]
+        suite: [core, zookeeper, redis, etcd, raft]
     steps:
       - uses: OWNER/faultline@main
         with:

@@ -20,7 +20,7 @@ import (
 )
 
 func newInitCmd(env *Env) *cobra.Command {
-	var system, language, composeFile string
+	var system, language, composeFile, suite string
 	var operations, pytest, queue, custom bool
 	var ci bool
 	cmd := &cobra.Command{
@@ -42,13 +42,16 @@ Python 3 is installed. Then replace the store and the client by your own, in any
 
 With --ci, it also writes a suite into the folder, and a workflow for GitHub Actions into the folder's
 Git repository. If the lock, the store or the system file exists already, it writes only these two.
-An application needs no suite: its workflow runs the hunt.`,
+An application needs no suite: its workflow runs the hunt.
+
+With --ci --suite core, it writes only a workflow, which runs that included suite.`,
 		Example: `  faultline init --client redis --language python
   faultline init --client zookeeper --language java zklock
   faultline init --client redis+postgres --operations --pytest
   faultline init --client postgres --operations --ci
   faultline init --custom --language go
   faultline init --compose compose.yaml --ci
+  faultline init --ci --suite core
   faultline init
   faultline run --system mystore/store.yaml`,
 		Args: cobra.MaximumNArgs(1),
@@ -60,6 +63,10 @@ An application needs no suite: its workflow runs the hunt.`,
 			t := initTarget{kind: initStore, folder: cmp.Or(folder, "mystore"), system: system, language: language}
 			write := func() error { return writeStore(env, t.folder) }
 			switch {
+			case cmd.Flags().Changed("suite") && (!ci || cmd.Flags().NFlag() > 2):
+				return exit.Usagef("--suite needs --ci and no other flag, such as: faultline init --ci --suite core")
+			case cmd.Flags().Changed("suite"):
+				return writeSuiteWorkflow(env, cmp.Or(folder, "."), suite)
 			case custom && (system != "" || composeFile != "" || operations || pytest || queue || ci):
 				return exit.Usagef("--custom writes a whole example; give it no other flag than --language")
 			case custom:
@@ -99,6 +106,7 @@ An application needs no suite: its workflow runs the hunt.`,
 	cmd.Flags().BoolVar(&pytest, "pytest", false, "with --operations, write a test that uses the installed wheel")
 	cmd.Flags().StringVar(&composeFile, "compose", "", "write a system file for this Compose file")
 	cmd.Flags().BoolVar(&ci, "ci", false, "also write a suite, and a workflow for GitHub Actions that runs it")
+	cmd.Flags().StringVar(&suite, "suite", "", "with --ci, write only a workflow for this included suite, such as core")
 	return cmd
 }
 

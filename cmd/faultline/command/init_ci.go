@@ -6,13 +6,16 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 	"text/template"
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/examples/client"
 	"github.com/faultline-dev/faultline/internal/base/build"
 	"github.com/faultline-dev/faultline/internal/base/shell"
+	"github.com/faultline-dev/faultline/internal/suites"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
 )
 
@@ -109,6 +112,26 @@ func (t initTarget) writeCI(env *Env, writeTarget func() error) error {
 	return files.writeSuite(env, "store.yaml.tmpl")
 }
 
+// writeSuiteWorkflow writes a workflow that runs an included suite, into the repository of a folder.
+func writeSuiteWorkflow(env *Env, folder, suite string) error {
+	if !slices.Contains(suites.ForUsers(), suite) {
+		return exit.Usagef("--suite %q: expected one of %s", suite, strings.Join(suites.ForUsers(), ", "))
+	}
+	absolute, err := filepath.Abs(folder)
+	if err != nil {
+		return err
+	}
+	files := ciFiles{Name: suite, Args: "suite " + suite, workflow: workflowPath(repositoryOf(absolute), suite)}
+	if !missing(files.workflow) {
+		return exit.Usagef("%s exists already; remove it to get a new one", files.workflow)
+	}
+	return files.write(env, map[string]string{})
+}
+
+func workflowPath(repository, name string) string {
+	return filepath.Join(repository, ".github", "workflows", "faultline-"+name+".yml")
+}
+
 // partitionFor returns a partition that fits a system file. A single node can be cut off only from the clients.
 func partitionFor(lab faultline.Lab, systemFile string) string {
 	test, err := lab.Resolve(faultline.Test{System: systemFile, Nemesis: "none"})
@@ -136,7 +159,7 @@ func placeCI(folder string) (ciFiles, error) {
 	name := unsafeInName.ReplaceAllString(filepath.Base(absolute), "-")
 	files := ciFiles{
 		Name: name, Folder: filepath.ToSlash(inside), suite: filepath.Join(folder, ownSuiteFile),
-		workflow: filepath.Join(folder, up, ".github", "workflows", "faultline-"+name+".yml"),
+		workflow: workflowPath(filepath.Join(folder, up), name),
 	}
 	for _, path := range []string{files.suite, files.workflow} {
 		if !missing(path) {

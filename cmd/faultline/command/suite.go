@@ -47,7 +47,12 @@ func newSuiteCmd(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "suite NAME|FILE.yaml…",
 		Short: "Run a list of tests that must pass, for example in CI",
-		Long: `Suite runs all tests of the given files. A case passes if its verdict and anomalies are
+		Long: `'faultline suite core' tests a lock, a register and a cache on ZooKeeper, Redis, etcd and the
+bundled Raft store, in containers and under partitions. It ends with a grid that says what each
+system promises, what happened, and what Porcupine found. A weakness that the vendor documents
+is DOCUMENTED, and does not fail the suite. 'faultline init --ci --suite core' sets it up for CI.
+
+Suite also runs all tests of the given files. A case passes if its verdict and anomalies are
 the expected ones. 'faultline init --ci' writes a suite for your own lock or store.
 
 The bundled suites zookeeper, redis, etcd and raft test what the system promises about
@@ -69,10 +74,12 @@ of your settings. The result says what the anomaly needs, and gives a short comm
 
 The suites models, locks and caches compare systems. 'faultline list suites' describes all suites.
 
-Exit codes: 0 all cases passed, 1 a case failed, 2 a case had no verdict, 253 faultline
+Exit codes: 0 all cases were as expected, 1 a case failed, 2 a case had no verdict, 253 faultline
 crashed (--resume continues the suite), 254 bad input (nothing was run), 255 a test could
 not be performed.`,
-		Example: `  faultline suite zookeeper --version 3.9.3
+		Example: `  faultline suite core
+  faultline suite core --case raft --bug stale-read
+  faultline suite zookeeper --version 3.9.3
   faultline suite etcd --binary bin/etcd --shrink 5m
   faultline suite redis --config redis.conf --config sentinel.conf
   faultline suite etcd --compose compose.yaml --known accepted.yaml
@@ -162,7 +169,7 @@ func readSuites(env *Env, f *suiteFlags, paths []string) ([]suites.Suite, error)
 		s, err := suites.Open(path)
 		if err == nil {
 			env.warn(suiteWarnings(s)...)
-			s, err = s.With(f.release)
+			s, err = withRelease(s, f)
 		}
 		chosen := s
 		if err == nil && f.cases != nil {
@@ -199,6 +206,18 @@ func readSuites(env *Env, f *suiteFlags, paths []string) ([]suites.Suite, error)
 		all[i] = s.Shard(f.part.Index, f.part.Total)
 	}
 	return all, nil
+}
+
+// withRelease applies --version, --image, --binary and --bug. They need cases of one system, which --case can select.
+func withRelease(s suites.Suite, f *suiteFlags) (suites.Suite, error) {
+	whole, err := s.With(f.release)
+	if err == nil || f.cases == nil {
+		return whole, err
+	}
+	if s.Cases, err = casesNamed(s, f.cases); err != nil {
+		return s, err
+	}
+	return s.With(f.release)
 }
 
 // casesNamed returns the cases whose names contain one of the texts. Each text must select some.
