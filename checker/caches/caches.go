@@ -78,6 +78,8 @@ type Options struct {
 	Budget checker.Budget
 	// WindowsOnly disables the search for a valid order of all operations.
 	WindowsOnly bool
+
+	missed map[int]int // gets the result of Missed
 }
 
 // New returns the "cache" checker.

@@ -162,6 +162,7 @@ func (k *object) hit(g call, x *indexes) {
 		return
 	}
 	s := k.sets[i]
+	j.noteFound(s)
 	switch {
 	case s.failed:
 		j.add(k.name, AbortedRead, g.ret, []int{s.op, g.op}, fmt.Sprintf("the get from %s to %s found %v, but the operation that set it had failed.", checker.At(g.inv), checker.At(g.ret), v))
@@ -177,6 +178,7 @@ func (k *object) hit(g call, x *indexes) {
 	}
 	k.checkRemaining(g, s)
 	if d, ok := x.deletes.find(s.end, g.inv); ok {
+		j.noteMissed(d, g)
 		was := fmt.Sprintf("%v was set at %s and deleted from %s to %s;", v, checker.At(s.end), checker.At(d.inv), checker.At(d.ret))
 		if o := x.lastOther(g.value); o.ret > g.inv {
 			j.add(k.name, StaleRead, g.inv, k.witness(s, d.op, g.op, o.op), fmt.Sprintf("%s the get invoked at %s still found it, but the one from %s to %s did not.",
@@ -192,6 +194,7 @@ func (k *object) hit(g call, x *indexes) {
 		return
 	}
 	if o, ok := x.sets.find(s.end, g.inv); ok {
+		j.noteMissed(o, g)
 		j.add(k.name, StaleRead, g.inv, k.witness(s, o.op, g.op), fmt.Sprintf("%v was set at %s and replaced with %v, which was set from %s to %s. But the get invoked at %s still found %v.",
 			v, checker.At(s.end), j.h.Go(o.value), checker.At(o.inv), checker.At(o.ret), checker.At(g.inv), v))
 	}
@@ -251,6 +254,7 @@ func (k *object) miss(g call, x *indexes) {
 		lives = fmt.Sprintf("with %s to live, so it had to last until %s at least%s", checker.At(s.ttl), checker.At(s.earliest), k.j.accuracy(s))
 	}
 	k.j.Figures["early_evictions"]++
+	k.j.noteMissed(s, g)
 	a.Explain = fmt.Sprintf("%v was set at %s %s; the get from %s to %s found nothing, and nobody had deleted it.",
 		k.j.h.Go(s.value), checker.At(s.end), lives, checker.At(g.inv), checker.At(g.ret))
 	k.j.Add(a, k.witness(s, g.op)...)

@@ -104,6 +104,9 @@ func (e *exam) lost() (checker.Result, Losses) {
 			ops = append(ops, e.culprit(a))
 		}
 		for _, t := range r.Count() { // not all of them are described
+			if e.Data == Cache { // the final read at each node has missed the same write
+				t.Count = t.Keys
+			}
 			l.Count += t.Count
 		}
 	}

@@ -34,8 +34,13 @@ func guide() clients.Guide {
 				Options: []string{"reads=local"}, Needs: []cause.Event{cause.OtherServer},
 				Anomalies: []string{"stale-read"},
 				URL:       consistencyPage,
-				Text: "A server answers reads from its own data. ZooKeeper documents that this may be stale. " +
-					"Calling sync before each read (--opt reads=sync) makes it rare, and writing before each read (--opt reads=quorum) prevents it.",
+				Text:      staleReadsText,
+			},
+			{ // In a cache, a server that lags also misses a new entry. With reused znodes, a known bug can have deleted it.
+				Options: []string{"reads=local", "ttl-znode=fresh"}, Needs: []cause.Event{cause.OtherServer},
+				Anomalies: []string{"early-eviction"},
+				URL:       consistencyPage,
+				Text:      staleReadsText,
 			},
 			{
 				Needs: []cause.Event{cause.LeaseEnd}, Anomalies: []string{"double-hold", "lost-update-under-lock"},
@@ -46,3 +51,6 @@ func guide() clients.Guide {
 		}),
 	}
 }
+
+const staleReadsText = "A server answers reads from its own data. ZooKeeper documents that this may be stale. " +
+	"Calling sync before each read (--opt reads=sync) makes it rare, and writing before each read (--opt reads=quorum) prevents it."

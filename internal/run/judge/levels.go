@@ -8,9 +8,12 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/caches"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/reads"
+	"github.com/faultline-dev/faultline/checker/rollback"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/history/replication"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads"
@@ -68,12 +71,35 @@ func survey(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.R
 	if reported := res.Totals[reads.Lost].Count; reported > c.Lost.Count { // the survey needs more proof for some
 		c.Lost.Verdict, c.Lost.Count = checker.Invalid, reported
 	}
+	if w.Data == consistency.Cache {
+		if n := e.undoneInCache(ctx, res.Rollbacks); n > c.Lost.Count {
+			c.Lost.Verdict, c.Lost.Count = checker.Invalid, n
+		}
+	}
 	c.Opportunities = s.Opportunities
 	c.Converged = convergence(c.Converged, res)
 	res.Consistency = c
 	if ok && res.Ladder[consistency.Eventual] == checker.Invalid { // the ladder trusts even early final reads
 		res.Ladder[consistency.Eventual] = s.ByConnection[consistency.Eventual].Verdict
 	}
+}
+
+// undoneInCache counts the writes that a get has missed after a fail-over or crash that can have undone them. The final
+// reads show few of them, since later writes replace the entries.
+func (e Evidence) undoneInCache(ctx context.Context, rollbacks []replication.Rollback) (n int) {
+	if len(rollbacks) == 0 {
+		return 0
+	}
+	o := caches.Options{Earliest: e.Test.Promise.NotEarly, Tolerance: e.Test.Promise.Tolerance}
+	for write, get := range caches.Missed(ctx, e.History, o) {
+		undoes := func(r replication.Rollback) bool {
+			return rollback.Undoes(r, e.History, write) && r.At < e.History.Return(get)
+		}
+		if slices.ContainsFunc(rollbacks, undoes) {
+			n++
+		}
+	}
+	return n
 }
 
 // survey checks all models. A promise with the condition "until" needs more evidence than the history.
