@@ -4,7 +4,12 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/anomaly"
+	"github.com/faultline-dev/faultline/checker/caches"
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/checker/reads"
+	"github.com/faultline-dev/faultline/checker/sets"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
@@ -28,11 +33,27 @@ func Damage(runs ...rundir.Results) string {
 	return phrase.List(words)
 }
 
+// damageOf counts the damage of a run by the names of anomalies. Workloads have their own names for the reads that miss a
+// lost write, and many reads can miss the same one. So it counts those writes instead.
 func damageOf(r rundir.Results) map[string]int {
 	counts := r.AnomalyCounts()
-	counts["stale-read"], _ = verdict.StaleReads(&r)
-	if r.Consistency != nil {
-		counts["lost-write"] = max(counts["lost-write"], r.Consistency.Lost.Count)
+	counts[reads.Stale], _ = verdict.StaleReads(&r)
+	for _, c := range r.Checks {
+		counts[locks.LostUpdate] = max(counts[locks.LostUpdate], int(c.Figures["lost_updates"]))
+	}
+	c := r.Consistency
+	if c == nil {
+		return counts
+	}
+	misses := counts[caches.EarlyEviction] + counts[caches.Resurrected]
+	hasKeptAll := c.Promised != nil && c.Promised.Durable && c.Promised.Until == "" && c.Held.Verdict == checker.Valid
+	switch {
+	case c.Lost.Count > 0:
+		counts[reads.Lost] = max(c.Lost.Count, counts[reads.Lost], counts[sets.Lost])
+		counts[sets.Lost], counts[caches.EarlyEviction], counts[caches.Resurrected] = 0, 0, 0
+	case hasKeptAll: // so the nodes that missed a write only lagged
+		counts[reads.Stale] += misses
+		counts[caches.EarlyEviction], counts[caches.Resurrected] = 0, 0
 	}
 	return counts
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/cause"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
@@ -17,23 +18,22 @@ import (
 
 // cells returns a cell for each workload of a case.
 func (c CaseSummary) cells() (all []Cell) {
-	parts := c.byWorkload()
-	for _, part := range parts {
-		all = append(all, part.cell(len(parts) > 1))
+	for _, part := range c.byWorkload() {
+		all = append(all, part.cell())
 	}
 	return all
 }
 
-// cell describes a case with one workload. shared is set if its runs have had further ones.
-func (c CaseSummary) cell(shared bool) Cell {
-	cell := Cell{Workload: c.Test.Workload, State: c.Shown(), Shared: shared, Outcome: "not run, or interrupted"}
+// cell describes a case with one workload.
+func (c CaseSummary) cell() Cell {
+	cell := Cell{Workload: c.Test.Workload, State: c.Shown(), Shared: c.isPart, Outcome: "not run, or interrupted"}
 	if c.State == Skipped {
 		return cell
 	}
 	o := c.Runs[max(0, slices.IndexFunc(c.Runs, func(o Outcome) bool { return o.State == c.State }))]
 	cell.Folder, cell.Outcome = o.Folder, c.happened(o)
 	if c.State != Untested {
-		cell.Promise, cell.Tested, cell.Porcupine = o.promised(shared), c.tested(), c.porcupineFinding()
+		cell.Promise, cell.Tested, cell.Porcupine = o.promised(c.isPart), c.tested(), c.porcupineFinding()
 	}
 	return cell
 }
@@ -63,22 +63,45 @@ func (o Outcome) promised(shared bool) string {
 	if err == nil {
 		test, _ = folder.Test() // without the file, the cell only lacks the promise
 	}
-	switch locks.Promise(test.Promise.Lock) {
-	case locks.Exclusion:
-		return "one holder at a time"
-	case locks.WithinLease:
-		return "one holder during its lease"
-	case locks.FencedData:
-		return "fencing tokens protect the data"
+	text, setting := test.Promise.Level, "reads"
+	if g, declared := verdict.PromiseOf(&o.Results); declared && g.Inferred {
+		text = g.String() + ", by our inference"
+	} else if declared {
+		text = g.String()
+	} else if test.Promise.Lock != "" {
+		text, setting = lockPromise(test), "recipe"
 	}
-	g, declared := verdict.PromiseOf(&o.Results)
-	if !declared {
-		return test.Promise.Level
+	if value := o.Results.Settings[setting]; value != "" && text != "" {
+		text += "; " + setting + "=" + value
 	}
-	if g.Inferred {
-		return g.String() + " (our inference)"
+	return text
+}
+
+// lockPromise says what a lock promises, and which events end that promise according to the system's documentation.
+func lockPromise(test rundir.Test) string {
+	if locks.Promise(test.Promise.Lock) == locks.FencedData {
+		return "fencing tokens protect the data, also after a lease"
 	}
-	return g.String()
+	admitsTwo := func(event cause.Event) bool {
+		return slices.ContainsFunc(test.About.Risks, func(r rundir.Risk) bool {
+			return !r.Bug && slices.Contains(r.Needs, event) && slices.Contains(r.Anomalies, locks.DoubleHold)
+		})
+	}
+	var ends []string
+	if admitsTwo(cause.Failover) || admitsTwo(cause.UnplannedFailover) {
+		ends = append(ends, "a fail-over")
+	}
+	if admitsTwo(cause.Crash) {
+		ends = append(ends, "a crash")
+	}
+	if admitsTwo(cause.LeaseEnd) || locks.Promise(test.Promise.Lock) == locks.WithinLease {
+		ends = append(ends, "the end of its lease")
+	}
+	text := "one holder at a time"
+	if test.Promise.Permits > 1 {
+		text = "at most " + phrase.Plural(test.Promise.Permits, "holder")
+	}
+	return joined(", until ", text, strings.Replace(phrase.List(ends), " and ", " or ", 1))
 }
 
 func (c CaseSummary) results() (all []rundir.Results) {
@@ -101,29 +124,59 @@ func (c CaseSummary) happened(o Outcome) string {
 		return joined("; ", "no verdict: "+checker.Short(strings.TrimSuffix(why, ".")), damage)
 	case damage == "" && c.State == Unexpected:
 		return c.Result()
-	case damage == "":
-		return joined(", ", text, "no anomaly")
+	case damage == "" && linearizable.Verdict != checker.Invalid:
+		if promise, _ := verdict.PromiseOf(&o.Results); promise.Weak() { // another run may well show less
+			return "no anomaly this time, but linearizability is not promised"
+		}
+		return joined(", ", text, "no anomaly", c.allowedOverlaps())
 	case c.State == Unexpected && c.Expect.needsFlaw():
 		text = joined(", ", text, "but must be "+c.Expect.String())
 	case c.State == Unexpected && slices.ContainsFunc(c.results(), c.Expect.hasBug):
-		text = joined(", ", text, "a bug")
+		text = joined(", ", text, "with a bug")
+	case c.State == Unexpected && c.Expect.Documented:
+		text = joined(", ", text, "not only as documented")
 	case c.State == Known:
-		text = joined(", ", text, "a known bug")
+		text = joined(", ", text, "with a known bug")
 	case c.State == Documented:
 		text = joined(", ", text, "as documented")
 	}
 	return joined(": ", text, damage) + c.knownBugNames()
 }
 
+// allowedOverlaps counts the times at which a lock without anomalies had two holders, or returns "".
+func (c CaseSummary) allowedOverlaps() string {
+	n := 0
+	for _, r := range c.results() {
+		for _, check := range r.Checks {
+			n += int(check.Figures["overlaps"])
+		}
+	}
+	if n == 0 {
+		return ""
+	}
+	return "but " + phrase.Plural(n, "allowed overlap") + " of two holders"
+}
+
 // tested says how much the runs of one workload have done, and what limits their verdict.
 func (c CaseSummary) tested() string {
-	operations, faults, overloaded := 0, 0, false
+	var operations, holds, partitions, faults, leaders int
+	overloaded := false
 	for _, r := range c.results() {
-		operations += r.Ops.Total
-		faults += len(r.Faults)
+		operations, holds, leaders = operations+r.Ops.Total, holds+r.Holds(), leaders+r.LeaderChanges()
+		partitions, faults = partitions+r.Partitions(), faults+len(r.Faults)
 		overloaded = overloaded || r.Overloaded()
 	}
-	text := phrase.Plural(operations, "operation") + ", " + phrase.Plural(faults, "fault")
+	work, disruption := phrase.Plural(operations, "operation"), phrase.Plural(faults, "fault")
+	if holds > 0 {
+		work = phrase.Plural(holds, "hold")
+	}
+	if partitions > 0 && partitions == faults {
+		disruption = phrase.Plural(partitions, "partition")
+	}
+	text := work + ", " + disruption
+	if leaders > 0 {
+		text += ", " + phrase.Plural(leaders, "change") + " of the leader"
+	}
 	if c.Of > 1 {
 		text += "; " + c.runCounts()
 	}

@@ -2,9 +2,12 @@ package suites
 
 import (
 	"slices"
+	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/internal/run/spec"
+	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
@@ -15,6 +18,12 @@ import (
 // behaviour is expected. The run's own level may be weaker than that model.
 func (e Expect) breaksPromise(r rundir.Results) bool {
 	return e.Documented && !e.hasKnownBug(r) && verdict.PromiseClaim([]rundir.Results{r}).Verdict == checker.Invalid
+}
+
+// showsWeakness reports whether anything went wrong in a run, also if its level allows that.
+func showsWeakness(r rundir.Results) bool {
+	strongest := verdict.ModelClaim([]rundir.Results{r}, consistency.Linearizable, checker.PerConnection)
+	return reports.Damage(r) != "" || len(r.Limitations) > 0 || strongest.Verdict == checker.Invalid
 }
 
 // withWorkloads returns the outcome with one outcome for each of its workloads, if it has several. Only their own
@@ -91,20 +100,22 @@ func (c CaseSummary) byWorkload() (parts []CaseSummary) {
 		parts = append(parts, part)
 	}
 	isToBlame := func(part CaseSummary) bool { return part.State == c.State }
-	if !c.State.Allowed() && !slices.ContainsFunc(parts, isToBlame) { // the whole run lacks something
-		for i := range parts {
-			parts[i].State = c.State
+	concernsAll := !c.State.Allowed() && !slices.ContainsFunc(parts, isToBlame) // the whole run lacks something
+	for i := range parts {
+		if concernsAll || isToBlame(parts[i]) {
+			parts[i].State, parts[i].Failure = c.State, c.Failure
 		}
 	}
 	return parts
 }
 
 func (c CaseSummary) onlyWorkload(name string) CaseSummary {
-	part := CaseSummary{Case: c.Case, Failure: c.Failure}
+	part := CaseSummary{Case: c.Case, isPart: true}
 	part.Name, part.Test.Workload = c.Name+": "+name, name
 	for _, o := range c.Runs {
 		own := o
 		own.Results, own.workloads = rundir.Results{Workload: name}, nil
+		own.Took /= time.Duration(max(1, len(o.workloads))) // so that the parts add up
 		if i := slices.IndexFunc(o.workloads, func(w Outcome) bool { return w.Results.Workload == name }); i >= 0 {
 			own.Results = o.workloads[i].Results
 			if o.State != Skipped && !c.Expect.needsFlaw() { // a flaw is expected of the whole run

@@ -12,7 +12,6 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/suites/deployment"
-	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
@@ -286,7 +285,7 @@ func stateOf(e Expect, r rundir.Results, err error) State {
 		return Untested
 	case e.Met(r) && e.hasKnownBug(r):
 		return Known
-	case e.Met(r) && e.Documented && (reports.Damage(r) != "" || len(r.Limitations) > 0):
+	case e.Met(r) && e.Documented && showsWeakness(r):
 		return Documented
 	case e.Met(r):
 		return Expected

@@ -116,10 +116,14 @@ func (m Summary) configurations() (rows [][]int) {
 // other rows.
 func (m Summary) titleOf(cases []int) string {
 	first := m.Cases[cases[0]]
-	system, version := first.Test.System, first.Test.Version
+	system, version, mode := first.Test.System, first.Test.Version, ""
 	for _, i := range cases {
 		for _, o := range m.Cases[i].Runs {
 			system, version = cmp.Or(o.Results.System, system), cmp.Or(o.Results.Version, version)
+			mode = cmp.Or(o.Results.Settings["mode"], mode)
+			for _, w := range o.workloads {
+				mode = cmp.Or(w.Results.Settings["mode"], mode)
+			}
 		}
 	}
 	var details []string
@@ -129,8 +133,10 @@ func (m Summary) titleOf(cases []int) string {
 	if len(cases) > 1 {
 		details = m.peculiarities(first.Case)
 	}
-	if first.Test.Bug != "" && !strings.Contains(strings.Join(details, " "), first.Test.Bug) {
-		details = append(details, "bug="+first.Test.Bug)
+	for _, setting := range [][2]string{{"mode", mode}, {"bug", first.Test.Bug}} {
+		if !strings.Contains(strings.Join(details, " "), setting[1]) {
+			details = append(details, setting[0]+"="+setting[1])
+		}
 	}
 	release := strings.TrimSpace(phrase.System(system) + " " + version)
 	return strings.Join(append([]string{release}, details...), ", ")
@@ -145,5 +151,9 @@ func (m Summary) peculiarities(c Case) []string {
 			common = lists.Lacking(lists.Lacking(other.configuration(), common), common)
 		}
 	}
-	return lists.Lacking(common, own)
+	differing := lists.Lacking(common, own)
+	for i := range differing {
+		differing[i] = strings.TrimPrefix(differing[i], "opt=")
+	}
+	return differing
 }

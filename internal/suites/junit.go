@@ -12,7 +12,7 @@ import (
 
 // WriteJUnit writes summaries as JUnit XML, with a suite for each summary and a test case for each
 // case. Unexpected results are failures. Cases that could not be tested, have an unknown verdict or
-// were not run are errors. A Known case is skipped, as other tools mark a failure that they expect.
+// were not run are errors. A Documented or Known case is skipped, as other tools mark a failure that they expect.
 func WriteJUnit(w io.Writer, summaries ...Summary) error {
 	var all []junit.Suite
 	for _, m := range summaries {
@@ -24,7 +24,7 @@ func WriteJUnit(w io.Writer, summaries ...Summary) error {
 func (m Summary) junit() junit.Suite {
 	s := junit.Suite{Name: plain.Clean(m.Suite.Name), Out: printableLines(m.warnings())}
 	total := time.Duration(0)
-	for _, c := range m.Cases {
+	for _, c := range m.counted() {
 		x, took := c.junit(s.Name)
 		total += took
 		s.Add(x)
@@ -45,8 +45,16 @@ func (c CaseSummary) junit(suite string) (junit.Case, time.Duration) {
 		took += o.Took
 		out = append(out, fmt.Sprintf("%s seed %d %s %s", c.labelOf(o), o.Seed, o.Results.Verdict, o.Folder))
 	}
-	x.Time, x.Out = junit.Seconds(took), printableLines(append(out, c.porcupineNotes()...))
-	lines := c.failureLines()
+	lines, facts := c.failureLines(), c.porcupineNotes()
+	if c.Expect.Documented {
+		cell := c.cell()
+		facts = cell.Lines()
+		lines = append([]string{cell.State.Label() + ": " + cell.Outcome}, facts...)
+		if c.Failure != nil {
+			lines = append(lines, c.Failure.Lines(0)...)
+		}
+	}
+	x.Time, x.Out = junit.Seconds(took), printableLines(append(out, facts...))
 	problem := &junit.Problem{Message: plain.Clean(lines[0]), Type: string(c.State), Text: printableLines(lines)}
 	switch c.State {
 	case Expected, ExpectedFailure, Waiting, Running:

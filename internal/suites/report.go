@@ -39,6 +39,8 @@ type CaseReport struct {
 	Runs   []RunReport    `json:"runs"`
 	// KnownBugs has the references of the bugs that have made the case Known.
 	KnownBugs []string `json:"known_bugs,omitempty"`
+	// Workloads has the result of each workload, if the case expects documented behaviour.
+	Workloads []Cell `json:"workloads,omitempty"`
 }
 
 // RunReport is the part of a CaseReport about one run.
@@ -104,7 +106,10 @@ func (m Summary) Report() Report {
 	r := Report{cmp.Or(m.Suite.Part, "1/1"), m.Suite.Name, m.State(), m.Seed, []CaseReport{}, m.situationTable().report(), fileformat.SuiteReport}
 	for _, c := range m.Cases {
 		test := spec.WithoutSeed(c.Test)
-		k := CaseReport{c.Name, test, c.State, c.Expect.String(), c.Met, c.Need, c.Of, []RunReport{}, c.allowedBugs()}
+		k := CaseReport{c.Name, test, c.State, c.Expect.String(), c.Met, c.Need, c.Of, []RunReport{}, c.allowedBugs(), nil}
+		if c.Expect.Documented {
+			k.Workloads = c.cells()
+		}
 		for _, o := range c.Runs {
 			k.Runs = append(k.Runs, RunReport{o.Seed, o.State, o.Results.Verdict, o.Results.AnomalyCounts(), o.Folder, o.Error, o.Why(c.Expect), o.Took, o.Tries})
 		}

@@ -256,7 +256,7 @@ func (s Suite) With(r Release) (Suite, error) {
 	slices.Sort(systems)
 	systems = slices.Compact(systems)
 	if len(systems) > 1 {
-		return Suite{}, fmt.Errorf("%s: --version, --image, --binary and --bug need a suite of one system, but this one tests %s",
+		return Suite{}, fmt.Errorf("%s: --version, --image, --binary and --bug need a suite of one system, but this one tests %s; choose one with --case",
 			s.File, phrase.List(systems))
 	}
 	return s, nil

@@ -41,6 +41,9 @@ type CaseSummary struct {
 	Runs  []Outcome
 	// Failure is nil if the case has passed, or was not run.
 	Failure *Failure
+
+	// isPart is set if the summary covers only one of the workloads of its case. See byWorkload.
+	isPart bool
 }
 
 // subject returns the suite's name. If that is the name of the system that it tests, the version follows.
@@ -126,7 +129,7 @@ func (c CaseSummary) Result() string {
 	case c.Expect.acceptance != nil && c.State == Unexpected:
 		return strings.TrimSuffix(c.Runs[0].Why(c.Expect), ".")
 	case c.State == Documented:
-		text = "as documented: " + c.damage()
+		text = joined(": ", "failed as documented", c.damage())
 	case found != "" && c.State == Expected && c.Expect.Verdict == checker.Invalid:
 		text = "found " + found + ", as it must"
 	case found != "":

@@ -26,6 +26,8 @@ func (m Summary) WriteText(w io.Writer) error {
 	} else if g == nil {
 		m.writeCases(&b)
 		m.promiseTable().writeText(&b)
+	} else {
+		m.writeNotes(&b)
 	}
 	for i, c := range failed {
 		fmt.Fprintf(&b, "\n%s  %s\n", c.State.Label(), plain.Clean(c.Name))
@@ -43,7 +45,11 @@ func (m Summary) WriteText(w io.Writer) error {
 		b.WriteByte('\n')
 	}
 	for _, line := range m.setupLines() {
-		fmt.Fprintln(&b, plain.Clean(line))
+		if g != nil { // several systems have several images
+			writeWrapped(&b, "", line)
+		} else {
+			fmt.Fprintln(&b, plain.Clean(line))
+		}
 	}
 	if note := m.overloadNote(); note != "" && !m.Suite.Compare { // a comparison has its own note
 		fmt.Fprintln(&b, strings.Join(phrase.Wrap(note, textWidth), "\n"))
@@ -96,6 +102,15 @@ func (m Summary) writeCases(b *bytes.Buffer) {
 		}
 		for _, note := range notes {
 			writeWrapped(b, "    ", note)
+		}
+	}
+}
+
+// writeNotes writes those notes of the cases that the cells of a grid do not have.
+func (m Summary) writeNotes(b *bytes.Buffer) {
+	for _, c := range m.Cases {
+		for _, note := range slices.Concat(c.declined, c.excusedBugs()) {
+			writeWrapped(b, "", c.Name+": "+note)
 		}
 	}
 }

@@ -30,7 +30,9 @@ func (e Expect) untested(r rundir.Results) string {
 			claims[model] = verdict.ModelClaim(runs, model, checker.PerConnection)
 		}
 	}
-	if e.Documented {
+	// Final reads show eventual consistency, even if no earlier read has reached a node that lags.
+	promise, _ := verdict.PromiseOf(&r)
+	if e.Documented && (promise.Model != consistency.Eventual || r.Consistency.Held.Verdict != checker.Valid) {
 		claims["the promise"] = verdict.PromiseClaim(runs)
 	}
 	var level checker.Guarantee

@@ -108,12 +108,16 @@ type storedSuite struct {
 		caseOfFormat3
 
 		State     string
+		Runs      []storedRun
 		KnownBugs []string `json:"known_bugs"`
+		Workloads []struct{ State string }
 	}
 }
 
+type storedRun struct{ State, Verdict string }
+
 // These are states of a suite, of its cases and of their runs. In the state known, a known bug has broken a promise.
-const expected, known, unexpected = "expected", "known", "unexpected"
+const expected, documented, known, unexpected = "expected", "documented", "known", "unexpected"
 
 func (s *Server) readSuite(b *batch) error {
 	var stored storedSuite
@@ -121,15 +125,28 @@ func (s *Server) readSuite(b *batch) error {
 		return err
 	}
 	stored.upgrade()
-	cases := map[string]int{}
+	const asExpected = "expected failure"
+	cases, all := map[string]int{}, 0
 	var bugs []string
 	for _, c := range stored.Cases {
-		cases[c.State]++
+		all += max(1, len(c.Workloads))
+		for _, w := range c.Workloads {
+			cases[w.State]++
+		}
+		if c.State == expected && slices.Contains(c.Runs, storedRun{expected, "invalid"}) {
+			c.State = asExpected
+		}
+		if len(c.Workloads) == 0 {
+			cases[c.State]++
+		}
 		bugs = append(bugs, c.KnownBugs...)
 	}
 	slices.Sort(bugs)
 	b.suite = checker.Short(stored.Name)
-	b.Text = fmt.Sprintf("%s: %d of %d cases passed", b.suite, cases[expected], len(stored.Cases))
+	b.Text = fmt.Sprintf("%s: %d of %d cases passed", b.suite, cases[expected], all)
+	if n := cases[asExpected] + cases[documented]; n > 0 {
+		b.Text += fmt.Sprintf("; %d failed as expected", n)
+	}
 	if cases[known] > 0 {
 		b.Text += fmt.Sprintf("; in %s, a known bug broke a promise", phrase.Plural(cases[known], "case"))
 	}
@@ -139,8 +156,8 @@ func (s *Server) readSuite(b *batch) error {
 	switch stored.State {
 	case expected:
 		b.Verdict, b.Label = "valid", "pass"
-	case known:
-		b.Verdict, b.Label = "unknown", known
+	case documented, known:
+		b.Verdict, b.Label = "unknown", stored.State
 	case unexpected:
 		b.Verdict, b.Label = "invalid", "fail"
 	default:

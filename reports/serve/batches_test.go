@@ -101,3 +101,15 @@ func TestSuiteWithAKnownBugIsNotGreen(t *testing.T) {
 		}
 	}
 }
+
+func TestSuiteWithDocumentedBehaviourIsNotGreen(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{"suite-1/suite.json": `{"format":5,"state":"documented","cases":[
+		{"state":"documented","workloads":[{"state":"expected"},{"state":"documented"}]},
+		{"state":"expected","runs":[{"state":"expected","verdict":"invalid"}]}]}`})
+	_, _, list := get(t, start(t, dir, Options{}).URL+"/", nil)
+	if !strings.Contains(list, `"badge unknown">documented<`) || !strings.Contains(list, "1 of 3 cases passed; 2 failed as expected<") {
+		t.Errorf("the suite is listed as\n%s", list)
+	}
+}

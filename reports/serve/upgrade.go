@@ -28,10 +28,7 @@ const knownFormat = 4
 // caseOfFormat3 has the fields from which a case of an earlier format gets that state.
 type caseOfFormat3 struct {
 	Expect string
-	Runs   []runOfFormat3
 }
-
-type runOfFormat3 struct{ State, Verdict string }
 
 // upgrade adds the state known. Only a known bug could make a run invalid and still as expected, if it was to be valid.
 func (s *storedSuite) upgrade() {
@@ -40,7 +37,7 @@ func (s *storedSuite) upgrade() {
 	}
 	for i := range s.Cases {
 		c := &s.Cases[i]
-		if c.State == expected && strings.HasPrefix(c.Expect, "valid") && slices.Contains(c.Runs, runOfFormat3{expected, "invalid"}) {
+		if c.State == expected && strings.HasPrefix(c.Expect, "valid") && slices.Contains(c.Runs, storedRun{expected, "invalid"}) {
 			c.State = known
 		}
 		if c.State == known && s.State == expected {

@@ -15,7 +15,7 @@ const (
 	// Schedule is the format of plan.json, and of the files for --plan.
 	Schedule = 5
 	// SuiteReport is the format of suite.json, and of each result that `suite --json` prints.
-	SuiteReport = 4
+	SuiteReport = 5
 	// Hunt is the format of hunt.jsonl and hunt.json.
 	Hunt = 9
 	// SystemFile is the format of system files, and of the files for --faults, which are a part of one.

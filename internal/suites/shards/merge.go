@@ -27,7 +27,7 @@ type Summary struct { //nolint:recvcheck // Merge adds the cases
 	Format int `json:"format,omitempty"`
 }
 
-const summaryFormat = 3
+const summaryFormat = 4
 
 // Case is an entry of the summary: a test with many seeds, a case of a suite, or an error message
 // about missing shards.
@@ -46,6 +46,8 @@ type Case struct {
 	Took   time.Duration  `json:"took_ns"`
 
 	knownBugs []string
+	// isInvalid is set if a run has had the expected result, and that was an anomaly.
+	isInvalid bool
 }
 
 // seedsSuite is the value of Case.Suite for tests with many seeds.
@@ -224,9 +226,10 @@ func (s *Summary) add(all *set, canary bool) {
 	}
 	for _, p := range parts {
 		for _, c := range p.suite.Cases {
-			s.Cases = append(s.Cases, suiteCase(p.suite.Name, c))
+			whole := suiteCase(p.suite.Name, c)
+			s.Cases = append(s.Cases, whole.split(c.Workloads)...)
 			s.Runs += len(c.Runs)
-			s.Duration += s.Cases[len(s.Cases)-1].Took
+			s.Duration += whole.Took
 		}
 	}
 }
@@ -236,7 +239,8 @@ func suiteCase(suite string, k suites.CaseReport) Case {
 	c.knownBugs = k.KnownBugs
 	for _, r := range k.Runs {
 		c.Took += r.Took
-		if r.State == suites.Expected {
+		c.isInvalid = c.isInvalid || r.State.Given(r.Verdict) == suites.ExpectedFailure
+		if r.State == suites.Expected || r.State == suites.Documented {
 			continue
 		}
 		if len(r.Anomalies) > 0 {
@@ -250,6 +254,28 @@ func suiteCase(suite string, k suites.CaseReport) Case {
 		}
 	}
 	return c
+}
+
+// split returns a case for each workload that the suite has judged by itself. The failed runs stay with the first
+// workload that has the state of the whole case.
+func (c Case) split(workloads []suites.Cell) (all []Case) {
+	if len(workloads) == 0 {
+		return []Case{c}
+	}
+	blamed := slices.IndexFunc(workloads, func(w suites.Cell) bool { return w.State == c.State })
+	for i, w := range workloads {
+		own := c
+		own.State, own.Took = w.State, c.Took/time.Duration(len(workloads))
+		own.Why = append([]string{w.Outcome}, c.Why...)
+		if len(workloads) > 1 {
+			own.Name += ": " + w.Workload
+		}
+		if i != blamed {
+			own.Groups, own.Why = []Group{}, []string{w.Outcome}
+		}
+		all = append(all, own)
+	}
+	return all
 }
 
 // addSweep merges the shards of a seed sweep into one Case and adds it to s.

@@ -348,3 +348,26 @@ func TestNoResultHidesAnother(t *testing.T) {
 		t.Errorf("results without the field %s were read:\n%s", Field, text)
 	}
 }
+
+func TestMergeCountsExpectedFailuresApart(t *testing.T) {
+	t.Parallel()
+	invalid := func(state suites.State) []suites.RunReport {
+		return []suites.RunReport{{State: state, Verdict: checker.Invalid, Anomalies: map[string]int{"lost-write": 2}}}
+	}
+	report := suites.Report{Shard: "1/1", Name: "s", State: suites.Documented, Format: 5, Cases: []suites.CaseReport{
+		{Name: "control", State: suites.Expected, Runs: invalid(suites.Expected)},
+		{Name: "redis", State: suites.Documented, Runs: invalid(suites.Documented), Workloads: []suites.Cell{
+			{Workload: "lock", State: suites.Expected, Outcome: "no anomaly"},
+			{Workload: "cache", State: suites.Documented, Outcome: "as documented: 2 lost writes"},
+		}},
+	}}
+	s, text := merge(t, Merger{}, line(report))
+	for _, want := range []string{
+		"XFAIL       s: control", "PASS        s: redis: lock", "DOCUMENTED  s: redis: cache\n            as documented: 2 lost writes",
+		"0 failed; 1 of 3 cases passed, 1 failed as expected, 1 failed as documented.",
+	} {
+		if !strings.Contains(text, want) || s.State() != suites.Documented {
+			t.Errorf("the state is %s; want %q in\n%s", s.State(), want, text)
+		}
+	}
+}

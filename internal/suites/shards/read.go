@@ -183,8 +183,9 @@ func (m *Merger) object(text []byte, at string) error {
 		p.suite.Name = checker.Short(p.suite.Name) // a report prints the name once for each case
 		upgradeReport(p.suite)
 		final := []suites.State{suites.Expected, suites.Documented, suites.Known, suites.Unexpected, suites.Undecided, suites.Untested, suites.Skipped}
-		if i := slices.IndexFunc(p.suite.Cases, func(c suites.CaseReport) bool { return !slices.Contains(final, c.State) }); i >= 0 && err == nil {
-			err = fmt.Errorf("the state %q of a case is not one of %q", checker.Short(string(p.suite.Cases[i].State)), final)
+		states := statesOf(p.suite)
+		if i := slices.IndexFunc(states, func(s suites.State) bool { return !slices.Contains(final, s) }); i >= 0 && err == nil {
+			err = fmt.Errorf("the state %q of a case is not one of %q", checker.Short(string(states[i])), final)
 		}
 	} else {
 		p.sweep = &Sweep{}
@@ -198,4 +199,15 @@ func (m *Merger) object(text []byte, at string) error {
 	}
 	m.parts = append(m.parts, p)
 	return err
+}
+
+// statesOf returns those of all cases in a report, and of their workloads.
+func statesOf(r *suites.Report) (all []suites.State) {
+	for _, c := range r.Cases {
+		all = append(all, c.State)
+		for _, w := range c.Workloads {
+			all = append(all, w.State)
+		}
+	}
+	return all
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/junit"
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
 //go:embed assets/merged.html.tmpl
@@ -69,6 +70,16 @@ func (c Case) Title() string {
 	return checker.Short(title)
 }
 
+// Label returns the word that people see for the result of the case.
+func (c Case) Label() string { return c.shownState().Label() }
+
+func (c Case) shownState() suites.State {
+	if c.State == suites.Expected && c.isInvalid {
+		return suites.ExpectedFailure
+	}
+	return c.State
+}
+
 // Shown returns the groups that reports show.
 func (c Case) Shown() []Group { return c.Groups[:min(len(c.Groups), maxGroups)] }
 
@@ -86,21 +97,26 @@ func (s Summary) State() suites.State { return suites.Conclude("", s.States()...
 
 // Sentence returns the result in one sentence.
 func (s Summary) Sentence() string {
-	met, failed := 0, 0
+	failed, count := 0, map[suites.State]int{}
 	var bugs []string
 	for _, c := range s.Cases {
 		bugs = append(bugs, c.knownBugs...)
-		if c.State == suites.Expected {
-			met++
+		if count[c.shownState()]++; c.State == suites.Expected {
 			continue
 		}
 		for _, g := range c.Groups {
 			failed += g.Count
 		}
 	}
-	text := fmt.Sprintf("%s from %s: %d failed; %d of %d cases passed. %s",
-		reports.Plural(s.Runs, "run"), reports.Plural(s.Results, "shard"), failed, met, len(s.Cases), suites.KnownBugsSentence(bugs))
-	return strings.TrimSpace(text)
+	text := fmt.Sprintf("%s from %s: %d failed; %d of %d cases passed",
+		reports.Plural(s.Runs, "run"), reports.Plural(s.Results, "shard"), failed, count[suites.Expected], len(s.Cases))
+	if n := count[suites.ExpectedFailure]; n > 0 {
+		text += fmt.Sprintf(", %d %s", n, verdict.AsExpected)
+	}
+	if n := count[suites.Documented]; n > 0 {
+		text += fmt.Sprintf(", %d %s", n, verdict.AsDocumented)
+	}
+	return strings.TrimSpace(text + ". " + suites.KnownBugsSentence(bugs))
 }
 
 // WriteText writes the summary for the terminal.
@@ -108,7 +124,7 @@ func (s Summary) WriteText(w io.Writer) error {
 	var b bytes.Buffer
 	line := func(text string) { fmt.Fprintf(&b, "            %s\n", plain.Clean(text)) }
 	for _, c := range s.Cases {
-		fmt.Fprintf(&b, "%-10s  %s\n", c.State.Label(), plain.Clean(c.Title()))
+		fmt.Fprintf(&b, "%-10s  %s\n", c.Label(), plain.Clean(c.Title()))
 		if c.Seeds != "" {
 			line(fmt.Sprintf("%s, seeds %s", reports.Plural(c.Runs, "run"), c.Seeds))
 		}

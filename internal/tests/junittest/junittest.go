@@ -34,7 +34,7 @@ func rules() map[string]rule {
 			may:      []string{"assertions", "time", "classname", "status"},
 			children: []string{"skipped", "error", "failure", "system-out", "system-err"},
 		},
-		"failure": problem, "error": problem, "system-out": {},
+		"failure": problem, "error": problem, "skipped": problem, "system-out": {},
 	}
 }
 
