@@ -40,10 +40,11 @@ type classifiedRun struct {
 	Explanations []struct{ Anomaly, Cause, Settings string }
 }
 
-// recheckWorkloads checks and reports an invalid run with several workloads, each of which must keep its result.
+// recheckWorkloads checks and reports a run with several workloads. It and each of them must keep their results.
 func recheckWorkloads(u user, run string) (stored []classifiedRun) {
 	u.Helper()
-	for line := range strings.Lines(u.run(1, "check --json "+run)) {
+	whole := parse[results](u, u.read(run+"/results.json"))
+	for line := range strings.Lines(u.run(whole.code(), "check --json "+run)) {
 		got := parse[classifiedRun](u, line)
 		want := parse[classifiedRun](u, u.read(path.Join(run, "workloads", got.Workload, "results.json")))
 		if !reflect.DeepEqual(got, want) {
@@ -55,7 +56,7 @@ func recheckWorkloads(u user, run string) (stored []classifiedRun) {
 		u.Errorf("check prints %d results for %q", len(stored), workloads)
 	}
 	_, stderr, _ := u.try("report --quiet " + run)
-	if word := verdict.FindString(title.FindString(u.read(run + "/index.html"))); !strings.EqualFold(word, "invalid") || stderr != "" {
+	if word := verdict.FindString(title.FindString(u.read(run + "/index.html"))); !strings.EqualFold(word, whole.Verdict) || stderr != "" {
 		u.Errorf("the report of %s says %q; %s", run, word, stderr)
 	}
 	return stored
@@ -103,6 +104,20 @@ func TestStoredSuitesOfDeploymentsMerge(t *testing.T) {
 	}, withoutDeployments...)
 }
 
+func TestStoredSuiteWithAnAcceptedRiskMerges(t *testing.T) {
+	forEachBuild(t, func(u user, _ string) {
+		file := u.glob("deployment-accepted/suite-*/suite.json")[0]
+		stored := parse[mergedSuite](u, u.read(file))
+		if stored.Cases[0].State != "known" {
+			u.Fatalf("the suite lacks what it was recorded for: %+v", stored)
+		}
+		merged, _, _ := u.try("merge --json " + file) // another case may have failed
+		if got := parse[mergedSuite](u, merged); !reflect.DeepEqual(got, stored) {
+			u.Errorf("merge turns %+v into %+v", stored, got)
+		}
+	}, slices.Concat(withoutDeployments, []string{"667a973c"})...)
+}
+
 // One stored known-risks.yaml names a cause, and the other a situation. Each accepts only the run of its own suite.
 func TestStoredKnownRisks(t *testing.T) {
 	forEachBuild(t, func(u user, _ string) {
@@ -125,14 +140,18 @@ func TestStoredKnownRisks(t *testing.T) {
 // The stored suite has failed in its first situation. With its own known-risks.yaml, it must go on and pass.
 func TestIntegrationStoredDeploymentResumes(t *testing.T) {
 	dockertest.Need(t)
-	forEachBuild(t, func(u user, _ string) {
+	forEachBuild(t, func(u user, build string) {
 		u.program = cmp.Or(*binary, os.Getenv("FAULTLINE_BIN"))
 		if u.program == "" {
 			u.Skip("containers need the real command; `make integration` names it in FAULTLINE_BIN")
 		}
 		folder, run := u.glob("deployment/suite-*")[0], failedRun(u, "deployment")
 		u.write("accepted.yaml", u.read(folder+"/known-risks.yaml"))
-		out := u.run(0, "suite redis --config redis.conf --version 7.0.15 --case power --shrink 0 "+
+		cases := "--case power"
+		if build != "667a973c" { // later entries accept a risk only in their own situation
+			cases += " --shard 1/2"
+		}
+		out := u.run(0, "suite redis --config redis.conf --version 7.0.15 "+cases+" --shrink 0 "+
 			"--resume --runs deployment --known accepted.yaml")
 		if !strings.Contains(out, "KNOWN") || !strings.Contains(out, folder) {
 			u.Errorf("the suite in %s does not show its risk as accepted:\n%s", folder, out)

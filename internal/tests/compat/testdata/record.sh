@@ -65,7 +65,7 @@ cp "$here/lock.py" "$examples/client/faultline.py" .
 lock_hunt=(hunt --system redis --opt mode=single --seed 1 --findings 1 --replays 1 --shrink 0)
 expect 1 "${lock_hunt[@]}" --client "python3 -BS lock.py get-then-del" --runs hunt-bug
 expect 0 "${lock_hunt[@]}" --client "python3 -BS lock.py get-then-del" --runs hunt-accepted-bug \
-	--known hunt-bug/hunt-*/known.yaml
+	--known hunt-bug/hunt-*/known.yaml --opt fsync=always # otherwise a power cut loses the lock, which is a further finding
 expect 1 "${lock_hunt[@]}" --client "python3 -BS lock.py" --runs hunt-limitation
 expect 1 run --system redis --opt mode=single --seed 1 --workload lock --client "python3 -BS lock.py get-then-del" \
 	--plan '{scenario: free, steps: [
@@ -138,6 +138,9 @@ unsynced=(--config redis.conf --version 7.0.15 --seed 1)
 expect 1 run --system redis "${unsynced[@]}" --workload register,set --rate 150 --runs configured \
 	--plan '{time: 6s, steps: [{fault: "disk:lose-unsynced", at: 2s, for: 1s}]}'
 expect 1 suite redis "${unsynced[@]}" --case 'a power cut' --fail-fast --runs deployment
+faultline suite redis "${unsynced[@]}" --case 'a power cut' --shrink 0 --runs deployment-accepted \
+	--known deployment/suite-*/known-risks.yaml >/dev/null
+grep -q '"known"' deployment-accepted/suite-*/suite.json
 
 # A deployment that takes no writes. Its risk has no known cause, so known-risks.yaml names the situation.
 echo 'maxmemory 1' >no-writes.conf
