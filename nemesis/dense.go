@@ -35,6 +35,8 @@ type move struct {
 	atLeader bool
 	// isSilent drops packets instead of resetting connections, so that a node goes on for a while without noticing.
 	isSilent bool
+	// isDeaf lets a node send, but not receive, for long enough that it repeats its requests.
+	isDeaf bool
 	// isLong outlasts a lease.
 	isLong bool
 	// isFollowed is set if the next partition begins at once, before the node has caught up.
@@ -54,7 +56,7 @@ func movesFor(nodes int) [][]move {
 		},
 		{{variant: "leader", atLeader: true, isLong: true, isFollowed: true}, {variant: "leader", atLeader: true}},
 		{{variant: "one-way", atLeader: true, isSilent: true}},
-		{{variant: "one-way", isSilent: true}},
+		{{variant: "one-way", isSilent: true, isDeaf: true}},
 		{{variant: "one", isSilent: true}},
 		{{variant: "bridge"}},
 	}
@@ -64,17 +66,26 @@ func movesFor(nodes int) [][]move {
 	return groups
 }
 
+// chase returns moves that cut off each new leader at once, so that nodes return with the entries of ever older terms.
+func chase() []move {
+	followed := move{variant: "leader", atLeader: true, isFollowed: true}
+	return []move{followed, followed, followed, followed, {variant: "leader", atLeader: true}}
+}
+
 // denseStream is the second PCG seed for the choices of a dense schedule.
 const denseStream = 0x64656e7365
 
 // moves returns an endless series of moves, each with its step. The first two groups, in which nodes serve without
-// knowing that they are cut off, always come first, so that even a short run has them.
+// knowing that they are cut off, are not shuffled at first, so that even a short run has them.
 func (p Pace) moves(seed uint64, nodes int) iter.Seq2[move, Step] {
 	const fixed = 2
 	return func(yield func(move, Step) bool) {
 		rng := rand.New(rand.NewPCG(seed, denseStream))
 		for count := 0; ; {
 			groups := movesFor(nodes)
+			if count > 0 { // only a system with quick elections has time for these
+				groups = slices.Insert(groups, 0, chase())
+			}
 			rest := groups[fixed:]
 			rng.Shuffle(len(rest), func(a, b int) { rest[a], rest[b] = rest[b], rest[a] })
 			for _, m := range slices.Concat(groups...) {
@@ -82,6 +93,9 @@ func (p Pace) moves(seed uint64, nodes int) iter.Seq2[move, Step] {
 				s := Step{ID: fmt.Sprint("partition-", count), Fault: "partition", Arg: m.variant, Seed: rng.Uint64() >> 11}
 				if p.Resets && !m.isSilent {
 					s.Opts = map[string]string{"connections": "reset"}
+				}
+				if m.isDeaf {
+					s.Opts = map[string]string{"way": "in"}
 				}
 				if !yield(m, s) {
 					return
@@ -101,8 +115,11 @@ const (
 // stay returns how long a partition lasts once the system has reacted. A server may take most of a second to notice
 // that a lease has ended, and another client must then get the lock.
 func (p Pace) stay(m move) time.Duration {
-	if m.isLong {
+	switch {
+	case m.isLong:
 		return max(2*briefly, p.Lease+min(p.Lease/2, time.Second))
+	case m.isDeaf:
+		return 2 * briefly
 	}
 	return briefly
 }

@@ -94,7 +94,8 @@ func (l operations) Next(c generator.Context) (generator.Step, generator.Generat
 		return generator.Step{Kind: generator.Do, Op: op, At: c.Now}, l.with(c.Worker, h)
 	case holding:
 		until, leased := h.until.(int64)
-		if h.left > 0 && !(l.isLongHolder(c) && c.Now >= h.end) && (!leased || c.Now < time.Duration(until)) {
+		isOver := l.isLongHolder(c) && c.Now >= h.end
+		if h.left > 0 && !isOver && (!leased || c.Now < time.Duration(until)) {
 			h.left--
 			value := map[string]any{"owner": h.owner, "token": h.token, "write": l.next}
 			if leased {
@@ -102,6 +103,10 @@ func (l operations) Next(c generator.Context) (generator.Step, generator.Generat
 			}
 			l.next++
 			return underLock(c, locks.Update, h.key, value), l.with(c.Worker, h)
+		}
+		if l.isLongHolder(c) && c.Now < h.end {
+			h.left, h.after, h.busy = 0, h.end, 0
+			return generator.Step{Kind: generator.Wait, At: h.end}, l.with(c.Worker, h)
 		}
 		h.stage = leaving
 	case acquiring, leaving:

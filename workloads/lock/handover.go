@@ -46,7 +46,11 @@ func (l operations) chooseKey(c generator.Context) string {
 	if len(l.blocked) > 0 && c.Rand.IntN(blockedShare) == 0 {
 		return l.blocked[c.Rand.IntN(len(l.blocked))]
 	}
-	skipped := c.Rand.IntN(l.keys)
+	keys := l.keys
+	if l.isLongHolder(c) { // so one of them often has a lock that another one releases too late
+		keys = min(keys, l.longHolders*c.Nodes)
+	}
+	skipped := c.Rand.IntN(keys)
 	if len(l.blocked) == 0 {
 		return generator.KeyName(skipped)
 	}
@@ -62,7 +66,8 @@ func (l operations) chooseKey(c generator.Context) string {
 	}
 }
 
-// keeping returns a long holder that has just got its lock. It keeps it for one to two leases.
+// keeping returns a long holder that has just got its lock. It keeps it for one to two leases. If the lease is
+// not renewed, the holder stops updating when it ends, and releases the lock late.
 func (l operations) keeping(c generator.Context, h holder) holder {
 	h.end = c.Now + l.ttl + l.part(c, l.ttl)
 	h.left *= 2 * updatesPerLease
