@@ -3,6 +3,7 @@ package reports
 import (
 	"cmp"
 	"fmt"
+	"html/template"
 	"maps"
 	"slices"
 	"strings"
@@ -50,9 +51,10 @@ type Comparison struct {
 	Answer []string `json:"answer,omitempty"`
 	// Situations has a row for each lock and each cache, with what happened to it in each situation.
 	Situations []SummaryRow `json:"situations,omitempty"`
-	// Notes are shown in the head of the HTML page. Cases is the address of the suite that it links to.
+	// Notes are shown in the head of the HTML page.
 	Notes []string `json:"-"`
-	Cases string   `json:"-"`
+	// Cases is the end of the page of a suite. It has the anchor "cases", and may have scripts.
+	Cases template.HTML `json:"-"`
 	// Dir is the folder for which the HTML page is written. Anywhere else, its links to other files become text.
 	Dir string `json:"-"`
 

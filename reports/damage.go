@@ -18,19 +18,29 @@ import (
 // Damage counts what went wrong in some runs of one workload each: "200 lost writes and 31 stale reads". It includes
 // what the level of a run allows, so even a valid run can have some. It returns "" if nothing went wrong.
 func Damage(runs ...rundir.Results) string {
+	counts := damageCounts(runs)
+	var words []string
+	for _, name := range DamageNames(runs...) {
+		words = append(words, counted(name, counts[name]))
+	}
+	return phrase.List(words)
+}
+
+// DamageNames returns the anomalies that Damage counts, beginning with the worst one.
+func DamageNames(runs ...rundir.Results) []string {
+	return slices.SortedFunc(maps.Keys(damageCounts(runs)), anomaly.Compare)
+}
+
+func damageCounts(runs []rundir.Results) map[string]int {
 	counts := map[string]int{}
 	for _, r := range runs {
 		for name, n := range damageOf(r) {
-			counts[name] += n
+			if n > 0 {
+				counts[name] += n
+			}
 		}
 	}
-	var words []string
-	for _, name := range slices.SortedFunc(maps.Keys(counts), anomaly.Compare) {
-		if counts[name] > 0 {
-			words = append(words, counted(name, counts[name]))
-		}
-	}
-	return phrase.List(words)
+	return counts
 }
 
 // damageOf counts the damage of a run by the names of anomalies. Workloads have their own names for the reads that miss a

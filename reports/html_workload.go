@@ -18,7 +18,7 @@ type pageWorkload struct {
 	Incidents    []pageIncident
 	Anomalies    []*pageAnomaly // the witnesses of all incidents
 	MoreText     string
-	// HasOps says whether the page has the timeline and the charts. Untimed is set if the history has no times.
+	// HasOps says whether the history has operations with times. Untimed is set if the history has no times.
 	HasOps, Untimed        bool
 	Strips                 []strip
 	Latency, Rate          chart
@@ -33,16 +33,17 @@ type pageWorkload struct {
 	Staleness              []fact
 	Checks                 []pageCheck
 
-	src    Source
-	colors map[string]int
-	length time.Duration
+	src     Source
+	colors  map[string]int
+	length  time.Duration
+	excerpt bool
 }
 
 // newPageWorkload describes the workload at a position of the report.
 func newPageWorkload(x report, position int, colors map[string]int) *pageWorkload {
 	own := x.workloads[position]
 	h := own.History
-	p := &pageWorkload{Name: x.nameOf(own), R: x.withOwnAnomalies(position), src: own.Source, colors: colors}
+	p := &pageWorkload{Name: x.nameOf(own), R: x.withOwnAnomalies(position), src: own.Source, colors: colors, excerpt: x.whole.excerpt}
 	if position > 0 {
 		p.Prefix = p.Name + "-"
 	}
@@ -56,12 +57,17 @@ func newPageWorkload(x report, position int, colors map[string]int) *pageWorkloa
 	}
 	if p.HasOps {
 		p.length = faults.Last(h)
-		p.charts()
 		p.Undone = undone(p.R, h)
+	}
+	if p.hasTimeline() {
+		p.charts()
 		p.Objects = newObjects(h, p.R, p.length)
 	}
 	return p
 }
+
+// hasTimeline reports whether the page has the timeline and the charts.
+func (p *pageWorkload) hasTimeline() bool { return p.HasOps && !p.excerpt }
 
 // An eventLink is the number of an event. Anchor leads to it in the timeline, or is "" if there is no timeline.
 type eventLink struct {
@@ -71,7 +77,7 @@ type eventLink struct {
 
 // Event returns the link to an event of the workload's history.
 func (p *pageWorkload) Event(index int) eventLink {
-	if !p.HasOps {
+	if !p.hasTimeline() {
 		return eventLink{Index: index}
 	}
 	return eventLink{index, p.anchor("op", index)}
@@ -103,7 +109,7 @@ func (p *page) WithAnomalies() []*pageWorkload {
 
 // WithOps returns the workloads that have a timeline and charts.
 func (p *page) WithOps() []*pageWorkload {
-	return p.having(func(w *pageWorkload) bool { return w.HasOps })
+	return p.having((*pageWorkload).hasTimeline)
 }
 
 // WithObjects returns the workloads that have locks or cache entries.

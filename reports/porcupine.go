@@ -78,7 +78,7 @@ func (p *page) drawViolations() (all []pageDrawing) {
 	})
 	for _, w := range violated {
 		chosen := w.violationsInOrder()
-		chosen = chosen[:min(len(chosen), max(1, pageDrawings/len(violated)))]
+		chosen = chosen[:min(len(chosen), max(1, p.mostDrawings()/len(violated)))]
 		for i, d := range w.src.drawable().Draw(context.Background(), chosen) {
 			all = append(all, pageDrawing{w, chosen[i], d})
 		}

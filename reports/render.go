@@ -34,6 +34,8 @@ type Source struct {
 	// Drawable has the violations of Results.Porcupine in the history that Porcupine has checked. It may be nil if
 	// that is the history of a run.
 	Drawable *drawings.Drawable
+
+	excerpt bool // see Enclosure
 }
 
 // errNoFolder means that a path is a history file and not a run's folder.

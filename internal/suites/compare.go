@@ -3,8 +3,6 @@ package suites
 import (
 	"bytes"
 	"fmt"
-	"io"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -12,9 +10,6 @@ import (
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
-
-// casesFile is the page of cases of a suite whose PageFile is a comparison.
-const casesFile = "cases.html"
 
 // comparison compares the cases, each with all its runs that have results. It reads their histories.
 func (m Summary) comparison() reports.Comparison {
@@ -34,8 +29,7 @@ func (m Summary) comparison() reports.Comparison {
 		}
 	}
 	c := reports.Compare(groups).WithRemarks(m.Suite.notes)
-	c.Notes, c.Cases = append([]string{m.note()}, m.Suite.Warnings...), casesFile
-	c.Dir = m.pagesDir
+	c.Notes = append([]string{m.note()}, m.Suite.Warnings...)
 	return c
 }
 
@@ -85,12 +79,7 @@ func (m Summary) addRun(g *reports.Group, folder string, r rundir.Results) {
 	if folder == "" || r.Ops.Total == 0 && r.Error == "" {
 		return
 	}
-	address := folder
-	if m.Link != nil {
-		address = m.Link(folder)
-	}
-	page := url.URL{Path: address + "/" + rundir.IndexFile}
-	g.Runs, g.Folders, g.Pages = append(g.Runs, r), append(g.Folders, folder), append(g.Pages, page.String())
+	g.Runs, g.Folders, g.Pages = append(g.Runs, r), append(g.Folders, folder), append(g.Pages, m.pageOf(folder))
 }
 
 // addTry adds an attempt that was repeated because of the machine's load, since its anomalies count.
@@ -103,17 +92,6 @@ func (m Summary) addTry(g *reports.Group, t Try) {
 	if err == nil { // otherwise the folder has been removed since
 		m.addRun(g, t.Folder, r)
 	}
-}
-
-// writePages writes the summary's HTML pages to a folder.
-func (m Summary) writePages(dir rundir.Folder) error {
-	if !m.Suite.Compare {
-		return dir.WriteFile(PageFile, m.WriteHTML)
-	}
-	if err := dir.WriteFile(casesFile, m.WriteHTML); err != nil {
-		return err
-	}
-	return dir.WriteFile(PageFile, func(w io.Writer) error { return reports.WriteCompareHTML(w, m.comparison(), reports.Baseline{}) })
 }
 
 // answerText returns the comparison's table for the terminal, or "".

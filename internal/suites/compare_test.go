@@ -3,8 +3,6 @@ package suites
 import (
 	"context"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -39,13 +37,10 @@ func TestComparingSuiteLinksToItsRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := rundir.Results{Verdict: checker.Valid, Ops: rundir.Ops{Count: rundir.Count{Total: 1, OK: 1}}}
-	m, dir := Sum(s, []Outcome{{State: Expected, Folder: "runs/a#1", Results: r}}), t.TempDir()
-	if err := m.writePages(rundir.Folder{Path: dir}); err != nil {
-		t.Fatal(err)
-	}
-	for file, want := range map[string]string{PageFile: `href="runs/a%231/index.html">first`, casesFile: "never run"} {
-		if b, err := os.ReadFile(filepath.Join(dir, file)); err != nil || !strings.Contains(string(b), want) {
-			t.Errorf("%s lacks %q: %v", file, want, err)
+	page := pageText(t, Sum(s, []Outcome{{State: Expected, Folder: "runs/a#1", Results: r}}))
+	for _, want := range []string{`<th><a href="#report-1">first`, `data-page="runs/a%231/index.html"`, "never run"} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page lacks %q", want)
 		}
 	}
 	if _, err := Read(strings.NewReader("name: a\ncompare: often\nruns: [{}]\n"), "s.yaml"); err == nil || !strings.Contains(err.Error(), "s.yaml:2:10") {

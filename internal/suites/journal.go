@@ -231,7 +231,7 @@ func (j *Journal) summarize(outcomes []Outcome, begun time.Time) (Summary, error
 	m := Sum(j.s, outcomes)
 	m.Seed, m.Took = j.Seed, time.Since(begun).Round(time.Second)
 	m.Link = func(folder string) string { return "../" + filepath.Base(folder) }
-	m.pagesDir = j.Dir
+	m.pageDir = j.Dir
 	// After Resume, the folder may be untrusted. WriteFile replaces symbolic links and does not follow them.
 	dir := rundir.Folder{Path: j.Dir}
 	var err error
@@ -239,7 +239,7 @@ func (j *Journal) summarize(outcomes []Outcome, begun time.Time) (Summary, error
 		m.knownFile = filepath.Join(j.Dir, deployment.KnownFile)
 		err = dir.WriteFile(deployment.KnownFile, deployment.Accepting(m.seenRisks()...).Write)
 	}
-	return m, errors.Join(err, m.writePages(dir), dir.WriteFile(rundir.SuiteFile, m.WriteJSON))
+	return m, errors.Join(err, dir.WriteFile(PageFile, m.WriteHTML), dir.WriteFile(rundir.SuiteFile, m.WriteJSON))
 }
 
 // Close closes the journal's file.

@@ -22,14 +22,3 @@ func (c CaseSummary) secondOpinion() (sum rundir.SecondOpinion, asked bool) {
 	}
 	return sum, asked
 }
-
-// drawingOf returns the address of Porcupine's drawings for the first run of a case that has some, or "".
-func (m Summary) drawingOf(c CaseSummary) string {
-	for _, o := range c.Runs {
-		opinion := o.Results.Porcupine
-		if o.Folder != "" && opinion != nil && opinion.Illegal > 0 {
-			return m.pageOf(o.Folder) + "#porcupine"
-		}
-	}
-	return ""
-}

@@ -27,7 +27,4 @@ func TestEachFormSumsPorcupinesResults(t *testing.T) {
 			t.Errorf("Porcupine's result is missing in:\n%s", form)
 		}
 	}
-	if !strings.Contains(page.String(), `href="second/index.html#porcupine"`) {
-		t.Error("the page does not link the drawing")
-	}
 }

@@ -286,8 +286,10 @@ func TestSummaries(t *testing.T) {
 	golden(t, "junit.xml", junit.Bytes())
 	golden(t, "annotations.txt", notes.Bytes())
 	_, body, _ := bytes.Cut(page.Bytes(), []byte("</head>")) // without the style sheet
+	body, reports, _ := bytes.Cut(body, []byte(`<section id="reports"`))
 	golden(t, "summary.html", body)
-	if strings.Contains(page.String(), "<script") {
+	beforeScript, _, _ := bytes.Cut(reports, []byte("<dialog"))
+	if bytes.Contains(body, []byte("<script")) || bytes.Contains(beforeScript, []byte("<script")) {
 		t.Error("a value became markup")
 	}
 }

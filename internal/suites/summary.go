@@ -26,8 +26,10 @@ type Summary struct {
 	// Link returns the address of a run's folder for the HTML summary. If it is nil, the folder's
 	// path is used.
 	Link func(folder string) string
-	// pagesDir is the folder for which the pages are written, or "".
-	pagesDir string
+	// pageDir is the folder for which the page is written, or "".
+	pageDir string
+	// enclosed has the reports of the page. Only WriteHTML sets it.
+	enclosed map[reportKey]reports.Enclosed
 
 	// knownFile is the path of the file with the risks of a deployment, if that was written.
 	knownFile string

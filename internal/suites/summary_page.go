@@ -5,11 +5,10 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/reports"
-	"github.com/faultline-dev/faultline/reports/lone"
-	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 //go:embed assets/summary.html.tmpl
@@ -18,47 +17,49 @@ var summaryTemplate string
 // runLink is the mark of one run on the page. Link is "" for a run without a folder.
 type runLink struct{ Link, Label, Class, Title string }
 
-// WriteHTML writes the summary as a self-contained HTML page: the warnings, the failures, and then all cases with
-// links to their runs.
+// WriteHTML writes the summary as one HTML page that needs no other file. It begins with the grid or the comparison,
+// goes on with the failures and all cases, and holds the reports of the runs.
 func (m Summary) WriteHTML(w io.Writer) error {
-	functions := template.FuncMap{
-		"class": classOf, "page": m.pageOf, "runs": m.runLinks, "notes": CaseSummary.notes, "warnings": CaseSummary.warnings,
-		"drawing": m.drawingOf, "setup": m.setupLines, "promises": m.promiseTable,
-		"situations": m.situationTable, "story": m.storyOf,
+	enclosed := reports.Enclose(m.enclosures())
+	m.enclosed = map[reportKey]reports.Enclosed{}
+	for _, e := range enclosed {
+		m.enclosed[reportKey{e.Folder, e.Workload}] = e
 	}
-	t, err := template.New("suite").Funcs(functions).Parse(summaryTemplate)
+	section, err := reports.EnclosedSection(enclosed, m.pageDir)
+	if err != nil {
+		return err
+	}
+	t, err := template.New("suite").Funcs(m.pageFunctions()).Parse(summaryTemplate)
 	if err != nil {
 		return fmt.Errorf("the summary's template: %w", err)
 	}
 	style := template.CSS(reports.Style()) //nolint:gosec // our own file
-	return t.Execute(w, map[string]any{
-		"M": m, "Failed": m.failed(), "Warnings": m.warnings(), "Style": style,
-		"Script": lone.Script(m.pagesDir), "Source": lone.Source(),
-	})
+	data := map[string]any{"M": m, "Failed": m.failed(), "Warnings": m.warnings(), "Style": style, "Reports": section}
+	if !m.Suite.Compare {
+		return t.Execute(w, data)
+	}
+	var cases strings.Builder
+	if err := t.ExecuteTemplate(&cases, "after-comparison", data); err != nil {
+		return err
+	}
+	c := m.comparison()
+	c.Cases = template.HTML(cases.String()) //nolint:gosec // from a template
+	return reports.WriteCompareHTML(w, c, reports.Baseline{})
+}
+
+func (m Summary) pageFunctions() template.FuncMap {
+	return template.FuncMap{
+		"class": classOf, "meaning": meaningOf, "notes": CaseSummary.notes, "warnings": CaseSummary.warnings,
+		"setup": m.setupLines, "grid": m.gridPage, "promises": m.promiseTable, "situations": m.situationTable,
+		"page": m.pageOf, "runs": m.runLinks, "drawing": m.drawingOf, "story": m.storyOf, "telling": CaseSummary.tellingFolder,
+		"cellPage":    func(c *Cell) string { return m.addressOf(c.report()) },
+		"cellDrawing": func(c *Cell) string { return m.drawingIn(c.report()) },
+	}
 }
 
 // classOf returns the CSS class that gives a state its colour.
 func classOf(s State) string {
-	return map[State]string{Expected: "valid", ExpectedFailure: "unknown", Documented: "unknown", Known: "unknown", Unexpected: "invalid", Undecided: "unknown"}[s]
-}
-
-// pageOf returns the address of a run's report, or "" for a run without a folder.
-func (m Summary) pageOf(folder string) string {
-	if folder == "" {
-		return ""
-	}
-	if m.Link != nil {
-		folder = m.Link(folder)
-	}
-	return folder + "/" + rundir.IndexFile
-}
-
-// storyOf returns the address of a workload's row in the report of a run, or of the whole report.
-func (m Summary) storyOf(folder, workload string) string {
-	if workload == "" {
-		return m.pageOf(folder)
-	}
-	return m.pageOf(folder) + "#workload-" + workload
+	return map[State]string{Expected: "valid", ExpectedFailure: "unknown", Documented: "documented", Known: "unknown", Unexpected: "invalid", Undecided: "unknown"}[s]
 }
 
 func (m Summary) runLinks(c CaseSummary) (links []runLink) {

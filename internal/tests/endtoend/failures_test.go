@@ -154,8 +154,9 @@ func TestASuiteTellsOneStoryAndItsCause(t *testing.T) {
 	requireInEach(t, outputs, m.Cases[0].Failure.Story[0].Text, "Violated rule",
 		"The store with the bug stale-read shows this in 3 of 3 runs, and the store without it in 0 of ",
 		"It does not need the workload lock", "faultline run --system raft --workload register ")
-	link := `<td class="way failed"><a href="../` + filepath.Base(m.Cases[0].Failure.Folder) + `/index.html">FAIL</a></td>`
-	if !strings.Contains(page.String(), link) {
+	link := `<td class="way failed"><a href="#report-1">FAIL</a></td>`
+	report := `<li id="report-1" data-page="../` + filepath.Base(m.Cases[0].Failure.Folder) + `/index.html">`
+	if !strings.Contains(page.String(), link) || !strings.Contains(page.String(), report) {
 		t.Errorf("no cell of the table links the report:\n%s", text.String())
 	}
 }

@@ -68,8 +68,8 @@ func comparison() sample {
 // A folder has the folders of all samples.
 type folder struct{ program, dir string }
 
-// record performs all samples.
-func record(t *testing.T) folder {
+// newFolder builds the program, and writes the files of the suites.
+func newFolder(t *testing.T) folder {
 	t.Helper()
 	f := folder{os.Getenv("FAULTLINE_BIN"), t.TempDir()}
 	if f.program == "" {
@@ -78,11 +78,20 @@ func record(t *testing.T) folder {
 			t.Fatalf("%v\n%s", err, out)
 		}
 	}
-	for name, head := range map[string]string{"plain.yaml": "name: plain", "comparing.yaml": "name: comparing\ncompare: true"} {
-		if err := os.WriteFile(filepath.Join(f.dir, name), []byte(head+suiteCases), 0o600); err != nil {
+	for name, text := range map[string]string{
+		"plain.yaml": "name: plain" + suiteCases, "comparing.yaml": "name: comparing\ncompare: true" + suiteCases, "grid.yaml": gridSuite,
+	} {
+		if err := os.WriteFile(filepath.Join(f.dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
+	return f
+}
+
+// record performs all samples.
+func record(t *testing.T) folder {
+	t.Helper()
+	f := newFolder(t)
 	var all sync.WaitGroup
 	for _, s := range samples() {
 		all.Go(func() { f.perform(t, s) })

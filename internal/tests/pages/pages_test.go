@@ -51,7 +51,7 @@ func (b tab) readEverywhere(f folder, s sample, server string) {
 		b.open(server + "/runs/" + file)
 		b.read(s)
 	}
-	if !b.has("#viewer") { // the report of a run has no links to other files
+	if !b.has("#viewer, #reports") { // the pages of a run and of a suite have no links to other files
 		b.open("file://" + filepath.Join(f.dir, file))
 		if !b.has(`a[href$="index.html"]`) {
 			b.Error("in its folder, the page does not link to its runs")
@@ -76,6 +76,10 @@ func (b tab) read(s sample) {
 	})
 	if b.has("#porcupine") {
 		b.seeDrawing()
+	}
+	if b.has("#reports") {
+		b.openReport(`main a[href^="#report-"]`)
+		b.closeReport()
 	}
 	b.followLinks()
 	b.followFragments(true)
@@ -120,17 +124,32 @@ func (b tab) filter() {
 // seeDrawing checks that Porcupine's script has drawn operations in its frame, which the page itself cannot look into.
 func (b tab) seeDrawing() {
 	b.text(`document.getElementById('porcupine').scrollIntoView(), ''`)
-	b.eventually("Porcupine's drawing has operations", func() (bool, error) {
+	b.untilInFrame(1, hasDrawing)
+}
+
+const hasDrawing = `document.querySelector('svg .history-rect')`
+
+// untilInFrame waits until a script returns true in the page's first frame, or at a greater depth in that frame's first one.
+func (b tab) untilInFrame(depth int, script string) {
+	b.Helper()
+	b.eventually("in a frame, "+script, func() (bool, error) {
 		tree, err := chromedp.Call(b.ctx, page.GetFrameTree, cdp.Empty{})
-		if err != nil || len(tree.FrameTree.ChildFrames) == 0 {
+		if err != nil {
 			return false, err
 		}
-		world, err := chromedp.Call(b.ctx, page.CreateIsolatedWorld, page.CreateIsolatedWorldParams{FrameID: tree.FrameTree.ChildFrames[0].Frame.ID})
+		frame := tree.FrameTree
+		for range depth {
+			if len(frame.ChildFrames) == 0 {
+				return false, nil
+			}
+			frame = frame.ChildFrames[0]
+		}
+		world, err := chromedp.Call(b.ctx, page.CreateIsolatedWorld, page.CreateIsolatedWorldParams{FrameID: frame.Frame.ID})
 		if err != nil {
 			return false, err
 		}
 		inFrame := func(p *runtime.EvaluateParams) { p.ContextID = world.ExecutionContextID }
-		return chromedp.Run(b.ctx, chromedp.Evaluate[bool](`document.querySelector('svg .history-rect') !== null`, inFrame))
+		return chromedp.Run(b.ctx, chromedp.Evaluate[bool]("Boolean("+script+")", inFrame))
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -40,6 +41,9 @@ type Run struct {
 func (r Run) Section(id string) string {
 	if r.Page == "" || id == "" || id == "ladder" && r.Consistency == nil && len(r.Ladder) == 0 {
 		return r.Page
+	}
+	if strings.HasPrefix(r.Page, "#") { // the comparison's own page holds the report, but not its charts over time
+		return r.Page + "/" + strings.Replace(id, "time", "availability", 1)
 	}
 	return r.Page + "#" + id
 }

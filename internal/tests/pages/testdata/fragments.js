@@ -19,7 +19,8 @@ async (all) => {
     const id = decodeURIComponent(link.hash.slice(1));
     return soon(() => location.hash === link.hash && isOnScreen(document.getElementById(id)));
   };
-  const oneOfEach = (keyOf) => new Map([...document.querySelectorAll('a[href^="#"]')].map((link) => [keyOf(link.hash), link])).values();
+  const links = [...document.querySelectorAll('a[href^="#"]:not([href^="#report-"])')]; // those open a dialog
+  const oneOfEach = (keyOf) => new Map(links.map((link) => [keyOf(link.hash), link])).values();
 
   const start = location.href;
   history.replaceState('start', '');
