@@ -115,7 +115,12 @@ func (c CaseSummary) results() (all []rundir.Results) {
 func (c CaseSummary) happened(o Outcome) string {
 	damage := reports.Damage(c.results()...)
 	linearizable := verdict.ModelClaim(c.results(), consistency.Linearizable, checker.PerConnection)
-	text := map[checker.Verdict]string{checker.Valid: "linearizable", checker.Invalid: "not linearizable"}[linearizable.Verdict]
+	text := ""
+	if linearizable.Verdict == checker.Invalid {
+		text = "not linearizable"
+	} else if linearizable.Verdict == checker.Valid && damage == "" {
+		text = "linearizable"
+	}
 	switch {
 	case c.State == Untested:
 		return "could not be tested"
@@ -132,11 +137,11 @@ func (c CaseSummary) happened(o Outcome) string {
 	case c.State == Unexpected && c.Expect.needsFlaw():
 		text = joined(", ", text, "but must be "+c.Expect.String())
 	case c.State == Unexpected && slices.ContainsFunc(c.results(), c.Expect.hasBug):
-		text = joined(", ", text, "with a bug")
+		text = joined(", ", text, "shows a bug")
 	case c.State == Unexpected && c.Expect.Documented:
 		text = joined(", ", text, "not only as documented")
 	case c.State == Known:
-		text = joined(", ", text, "with a known bug")
+		text = joined(", ", text, "shows a known bug")
 	case c.State == Documented:
 		text = joined(", ", text, "as documented")
 	}

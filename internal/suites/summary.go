@@ -296,7 +296,7 @@ func (o Outcome) Why(e Expect) string {
 		}
 		s := []string{reports.Sentence(o.Results) + ownSentence(o.Results) + e.brokenText(o.Results)}
 		if e.breaksPromise(o.Results) {
-			s = append(s, o.Results.Consistency.PromiseClause(phrase.System(o.Results.System))+", and that was violated.")
+			s[0] = joined(" ", s[0], o.Results.Consistency.PromiseSentence(phrase.System(o.Results.System)))
 		}
 		for _, model := range slices.Sorted(maps.Keys(e.Ladder)) {
 			if got, want := o.Results.Ladder[model], e.Ladder[model]; got != want {
