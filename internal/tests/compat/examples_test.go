@@ -47,6 +47,9 @@ func (u user) goCommand(args ...string) {
 	}
 }
 
+// ownLibrary matches the requirements of the examples that this source tree does not have.
+var ownLibrary = regexp.MustCompile(`(github.com/go-redsync/\S+) (v\S+)`)
+
 // dependOnThisTree puts the Go examples into one module, in a workspace with this source tree. There they need no
 // `go mod tidy`, and the go command reuses the packages that it has already compiled.
 func dependOnThisTree(u user) {
@@ -55,12 +58,17 @@ func dependOnThisTree(u user) {
 	if err != nil {
 		u.Fatal(err)
 	}
+	edit := []string{"mod", "edit", "-fmt"}
 	for _, file := range u.glob("*/go.mod") {
+		for _, library := range ownLibrary.FindAllStringSubmatch(u.read(file), -1) {
+			edit = append(edit, "-require", library[1]+"@"+library[2])
+		}
 		if err := os.Remove(filepath.Join(u.dir, file)); err != nil {
 			u.Fatal(err)
 		}
 	}
 	u.goCommand("mod", "init", "example.com/user")
+	u.goCommand(edit...)
 	u.goCommand("work", "init", ".", root)
 }
 
