@@ -22,5 +22,5 @@ func SlowDigest(text, salt string) string {
 		derived, _ := pbkdf2.Key(sha256.New, text, []byte(salt), iterations, size) // these arguments are valid
 		return hex.EncodeToString(derived)
 	}))
-	return digest.(func() string)() //nolint:errcheck // the map has nothing else
+	return digest.(func() string)()
 }
