@@ -53,8 +53,8 @@ func (c Cell) Lines() (lines []string) {
 	return lines
 }
 
-// promised returns what the system promises to the workload of a run, or "" if that is not known.
-func (o Outcome) promised(shared bool) string {
+// storedTest returns the test.json of the workload of a run, or the zero value.
+func (o Outcome) storedTest(shared bool) rundir.Test {
 	folder, err := &rundir.Folder{Path: o.Folder}, error(nil)
 	if shared {
 		folder, err = o.folderOf(o.Results.Workload)
@@ -63,6 +63,12 @@ func (o Outcome) promised(shared bool) string {
 	if err == nil {
 		test, _ = folder.Test() // without the file, the cell only lacks the promise
 	}
+	return test
+}
+
+// promised returns what the system promises to the workload of a run, or "" if that is not known.
+func (o Outcome) promised(shared bool) string {
+	test := o.storedTest(shared)
 	text, setting := test.Promise.Level, "reads"
 	if g, declared := verdict.PromiseOf(&o.Results); declared && g.Inferred {
 		text = g.String() + ", by our inference"
@@ -82,19 +88,14 @@ func lockPromise(test rundir.Test) string {
 	if locks.Promise(test.Promise.Lock) == locks.FencedData {
 		return "fencing tokens protect the data, also after a lease"
 	}
-	admitsTwo := func(event cause.Event) bool {
-		return slices.ContainsFunc(test.About.Risks, func(r rundir.Risk) bool {
-			return !r.Bug && slices.Contains(r.Needs, event) && slices.Contains(r.Anomalies, locks.DoubleHold)
-		})
-	}
 	var ends []string
-	if admitsTwo(cause.Failover) || admitsTwo(cause.UnplannedFailover) {
+	if admitsTwo(test, cause.Failover, cause.UnplannedFailover) {
 		ends = append(ends, "a fail-over")
 	}
-	if admitsTwo(cause.Crash) {
+	if admitsTwo(test, cause.Crash) {
 		ends = append(ends, "a crash")
 	}
-	if admitsTwo(cause.LeaseEnd) || locks.Promise(test.Promise.Lock) == locks.WithinLease {
+	if admitsTwo(test, cause.LeaseEnd) || locks.Promise(test.Promise.Lock) == locks.WithinLease {
 		ends = append(ends, "the end of its lease")
 	}
 	text := "one holder at a time"
@@ -102,6 +103,14 @@ func lockPromise(test rundir.Test) string {
 		text = "at most " + phrase.Plural(test.Promise.Permits, "holder")
 	}
 	return joined(", until ", text, strings.Replace(phrase.List(ends), " and ", " or ", 1))
+}
+
+// admitsTwo reports whether a system documents that its lock can have two holders after one of the events.
+func admitsTwo(test rundir.Test, events ...cause.Event) bool {
+	isMeant := func(event cause.Event) bool { return slices.Contains(events, event) }
+	return slices.ContainsFunc(test.About.Risks, func(r rundir.Risk) bool {
+		return !r.Bug && slices.ContainsFunc(r.Needs, isMeant) && slices.Contains(r.Anomalies, locks.DoubleHold)
+	})
 }
 
 func (c CaseSummary) results() (all []rundir.Results) {

@@ -5,16 +5,19 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker/anomaly"
+	"github.com/faultline-dev/faultline/checker/cause"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
 // A gridPage is a Grid with what a reader needs who has only the page.
 type gridPage struct {
 	*Grid
 
-	// Flawless names, for each column, the rows that have passed without any anomaly.
-	Flawless []string
+	// Flawless and Lucky name, for each column, the rows that have passed without any anomaly. Those in Lucky do not
+	// promise that, so a reader must not choose them for it.
+	Flawless, Lucky []string
 	// States and Anomalies are those that occur in the cells.
 	States    []State
 	Anomalies []anomaly.Kind
@@ -29,7 +32,7 @@ func (m Summary) gridPage() *gridPage {
 	p := &gridPage{Grid: g}
 	var names []string
 	for column := range g.Columns {
-		var flawless []string
+		var flawless, lucky []string
 		for _, row := range g.Rows {
 			cell := row.Cells[column]
 			if cell == nil {
@@ -37,7 +40,10 @@ func (m Summary) gridPage() *gridPage {
 			}
 			part := m.partOf(cell)
 			damage := reports.DamageNames(part.results()...)
-			if cell.State == Expected && damage == nil && slices.ContainsFunc(part.Runs, Outcome.valid) {
+			isClean := cell.State == Expected && damage == nil && slices.ContainsFunc(part.Runs, Outcome.valid)
+			if isClean && part.promisesLittle() {
+				lucky = append(lucky, row.Title)
+			} else if isClean {
 				flawless = append(flawless, row.Title)
 			}
 			names = append(names, damage...)
@@ -45,7 +51,7 @@ func (m Summary) gridPage() *gridPage {
 				p.States = append(p.States, cell.State)
 			}
 		}
-		p.Flawless = append(p.Flawless, rowList(flawless))
+		p.Flawless, p.Lucky = append(p.Flawless, rowList(flawless)), append(p.Lucky, rowList(lucky))
 	}
 	slices.SortFunc(names, anomaly.Compare)
 	for _, name := range slices.Compact(names) {
@@ -54,6 +60,16 @@ func (m Summary) gridPage() *gridPage {
 		}
 	}
 	return p
+}
+
+// promisesLittle reports whether the system of a case with one workload promises less than linearizability, or a lock
+// that a fail-over can give to a second holder.
+func (c CaseSummary) promisesLittle() bool {
+	return slices.ContainsFunc(c.Runs, func(o Outcome) bool {
+		promise, _ := verdict.PromiseOf(&o.Results)
+		test := o.storedTest(c.isPart)
+		return promise.Weak() || test.Promise.Lock != "" && admitsTwo(test, cause.Failover, cause.UnplannedFailover)
+	})
 }
 
 // rowList names some rows, whose titles may have commas. If they do not fit into the head of a column, it counts them.

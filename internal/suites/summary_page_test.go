@@ -89,6 +89,19 @@ runs: [{name: correct}, {name: local, opts: {reads: local}}]`
 	}
 }
 
+func TestTheHeadOfAColumnRecommendsNoRowThatWasOnlyLucky(t *testing.T) {
+	t.Parallel()
+	s := read(t, `name: s
+defaults: {on: sim, nodes: 1, nemesis: none, time: 2s, rate: 200, opts: {vary: false}, workload: [register, cache], expect: documented}
+runs: [{name: strict}, {name: local, opts: {reads: local}}]`)
+	lab := testlab.Lab()
+	lab.Folder = t.TempDir()
+	p := Sum(s, Execute(t.Context(), s, Options{Run: lab.Run, Seed: 1, Now: time.Now})).gridPage()
+	if p.Flawless[0] != "raft, strict" || p.Lucky[0] != "raft, local" {
+		t.Errorf("flawless are %q, and lucky %q", p.Flawless, p.Lucky)
+	}
+}
+
 func TestFailuresComeFirstButLeaveRoomForEachCase(t *testing.T) {
 	t.Parallel()
 	s := read(t, "{name: s, defaults: {repeat: 2}, runs: [{name: good}, {name: bad}]}")
