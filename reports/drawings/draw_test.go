@@ -2,6 +2,7 @@ package drawings
 
 import (
 	"context"
+	"fmt"
 	"html"
 	"os"
 	"os/exec"
@@ -71,26 +72,32 @@ for (const bar of document.querySelectorAll('.target-rect')) {
 for (const script of document.querySelectorAll('script')) script.remove()
 </script>`
 
-func TestPageInABrowser(t *testing.T) {
+// opened returns the elements of a page after its scripts have run.
+func opened(t *testing.T, page string) string {
+	t.Helper()
 	scope.Slow(t)
-	t.Parallel()
 	chromium, err := exec.LookPath("chromium")
 	if err != nil && os.Getenv("FAULTLINE_REQUIRE_CHROMIUM") != "1" {
 		t.Skip("there is no chromium to open the page in")
 	}
 	dir := t.TempDir()
 	path := filepath.Join(dir, "porcupine.html")
-	if err := os.WriteFile(path, []byte(hostilePage(t)+pointAtAll), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(page), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, chromium, "--headless", "--no-sandbox", "--disable-gpu",
-		"--disable-background-networking", "--dump-dom", "file://"+path).Output()
+		"--disable-background-networking", "--virtual-time-budget=10000", "--dump-dom", "file://"+path).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	dom, text := string(out), html.EscapeString(hostile)
+	return string(out)
+}
+
+func TestPageInABrowser(t *testing.T) {
+	t.Parallel()
+	dom, text := opened(t, hostilePage(t)+pointAtAll), html.EscapeString(hostile)
 	for _, want := range []string{
 		"<h1>The operations on key " + text,
 		">client 3</text>",
@@ -106,5 +113,22 @@ func TestPageInABrowser(t *testing.T) {
 	}
 	if strings.Contains(dom, "<img") {
 		t.Error("a user's text has become an element")
+	}
+}
+
+// lateFrame gives its frame a layout only after the frame's script has run. Then it counts the texts that are wider than their bars.
+const lateFrame = `<iframe style="display: none" srcdoc="%s" onload="this.style.display = ''"></iframe><script>
+addEventListener('message', () => {
+  const bars = [...frames[0].document.querySelectorAll('#canvas .history-rect')]
+  const garbled = bars.filter((bar) => bar.nextSibling.getBBox().width > bar.getBBox().width)
+  document.title = bars.length + ' bars, ' + garbled.length + ' garbled'
+})
+</script>`
+
+func TestADrawingWaitsForTheLayoutOfItsFrame(t *testing.T) {
+	t.Parallel()
+	dom := opened(t, fmt.Sprintf(lateFrame, html.EscapeString(hostilePage(t))))
+	if title, _, _ := strings.Cut(dom, "</title>"); !strings.HasSuffix(title, "3 bars, 0 garbled") {
+		t.Errorf("got %.200s", title)
 	}
 }

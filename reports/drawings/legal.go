@@ -45,7 +45,7 @@ func (x Drawable) DrawLegal(ctx context.Context) (d drawing.Drawing, drawn bool)
 				d.Note += fmt.Sprintf(". That fault lasted from %s to %s", checker.At(f.Start), checker.At(f.End))
 			}
 		}
-		d.Note += ". Operations that failed or had no visible effect are left out."
+		d.Note += ". Operations that reveal nothing about the state, such as refused ones, are left out."
 		return d, true
 	}
 	return d, false

@@ -283,7 +283,8 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 func (f *checkFlags) checkOne(ctx context.Context, env *Env, path string, joined []string) (recorded.Checked, error) {
 	o, all := f.options(), append([]string{path}, joined...)
 	o.Join, o.InFolder = joined, !f.arguments[path]
-	o.SecondOpinion, o.SecondOpinionOnRuns = f.page != "", !f.several || len(f.arguments) == 1 && f.alone
+	isOneRun := len(f.arguments) == 1 && f.alone // whose workloads are checked one by one
+	o.SecondOpinion, o.SecondOpinionOnRuns = f.page != "", !f.several || isOneRun
 	if slices.Contains(all, "-") {
 		var stop func()
 		o.Stdin, stop = limitedInput(ctx, f.watchdog.Counted(env.Stdin), f.timeout)

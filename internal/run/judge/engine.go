@@ -21,6 +21,11 @@ func isForPorcupine(t rundir.Test) bool {
 
 // byPorcupine returns the result of the first checker with Porcupine's verdict, and records Porcupine's answer.
 func (e Evidence) byPorcupine(ctx context.Context, own checker.Result, res *rundir.Results) checker.Result {
+	if limit := e.Test.Check.Timeout; limit > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, limit)
+		defer cancel()
+	}
 	found := crosscheck.Findings{Anomalies: own.Anomalies, Verdict: verdictsByKey(e.Test, own, false), Budget: new(BudgetOf(e.Test))}
 	answer := rundir.SubjectOf(e.Test, *res, e.History).Ask(ctx, found)
 	res.Porcupine = &rundir.SecondOpinion{Answer: answer}

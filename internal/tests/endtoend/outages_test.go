@@ -78,7 +78,7 @@ func TestReportsShowAnOutageAlsoInARunOfAnEarlierRelease(t *testing.T) {
 	if err := run.Encode(&old); err != nil {
 		t.Fatal(err)
 	}
-	results := strings.Replace(old.String(), `"format": 7`, `"format": 4`, 1)
+	results := strings.Replace(old.String(), `"format": 8`, `"format": 4`, 1)
 	if err := os.WriteFile(filepath.Join(run.Folder, rundir.ResultsFile), []byte(results), 0o600); err != nil {
 		t.Fatal(err)
 	}
