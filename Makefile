@@ -361,7 +361,7 @@ cover: ## measure the code coverage of the short tests
 ci: export FAULTLINE_EACH_COMMIT = 1
 ci: build local-faults ## run the checks that CI runs after the tests
 	$(MAKE) -o build -j2 ci-tests ci-background
-	$(MAKE) -o build -j1 smoke integration-alone
+	$(MAKE) -o build -j1 smoke core integration-alone
 
 # The last line keeps all processors busy, and would make the tests with real nodes miss their deadlines.
 ci-tests:

@@ -4,10 +4,12 @@ parallel: auto
 defaults:
   on: docker
   workload: lock,register,cache # one cluster serves all three
-  nemesis: partition
-  expect: documented
+  nemesis: partition # dense: at least ten partitions, and five changes of the leader
+  concurrency: 5n # with fewer clients, etcd's locks would change hands less than 1,000 times
+  retries-unknown: 1
+  expect: {verdict: documented, known-bugs: unfixed}
 runs:
   - {name: zookeeper, system: zookeeper}
   - {name: redis, system: redis}
   - {name: etcd, system: etcd}
-  - {name: raft, system: raft}
+  - {name: raft, system: raft, time: 25s} # about fifteen elections, since some bugs show in only a few of them

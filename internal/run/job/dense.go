@@ -19,7 +19,7 @@ const (
 	slowdown = 3
 	// denseRate is the default limit on operations per second. Clients without a limit would take the processors from
 	// the servers and so delay each election, and Redis would answer more than can be checked in the time of a run.
-	denseRate = 2000
+	denseRate = 1500
 	// slowestFailover is the longest fail-over with which five fit into a run of the usual length.
 	slowestFailover = 5 * time.Second
 )

@@ -68,7 +68,7 @@ func (t *Test) Fields() []Field {
 			return s, err
 		}),
 		field("keys", &t.Keys, "10", "number of keys used at the same time", between(1, 1_000_000)),
-		field("rate", &t.Rate, "0", "operations per second of all clients together; 0 for no limit (dense partitions: 2000)", rate),
+		field("rate", &t.Rate, "0", "operations per second of all clients together; 0 for no limit (dense partitions: 1500)", rate),
 		field("interval", &t.Interval, "", "mean time between injections of the same fault (default: depends on --time and on the system's fail-over time and leases)", duration(0)),
 		text("version", &t.Version, "", "version of the system, or of each store like redis=8.8.0; see 'faultline list systems'"),
 		text("image", &t.Image, "", "container image to run instead of the one that faultline builds; for two stores, like postgres=IMAGE"),
