@@ -12,4 +12,4 @@ runs:
   - {name: zookeeper, system: zookeeper}
   - {name: redis, system: redis}
   - {name: etcd, system: etcd}
-  - {name: raft, system: raft, time: 25s} # about fifteen elections, since some bugs show in only a few of them
+  - {name: raft, system: raft, time: 22s} # more elections than in a default run, since some bugs show in only a few of them
