@@ -250,7 +250,7 @@ func (c Case) leaseEnd() string {
 	grants := slices.DeleteFunc(slices.Clone(c.witness), func(op int) bool {
 		return h.F(op) != "acquire" || h.Type(op) != history.OK
 	})
-	if len(grants) < 2 {
+	if len(grants) < 2 || c.missesEarlierUpdate() {
 		return ""
 	}
 	first := grants[0]
@@ -270,6 +270,17 @@ func (c Case) leaseEnd() string {
 		endsSession := s.Is("client:kill") // which ends the hold too
 		return !s.Background && !endsSession && c.to-s.Start >= ttl/2
 	})
+}
+
+// missesEarlierUpdate reports whether a lost update was acknowledged before the other update began. Then the store has
+// lost it or read an older value, whoever held the lock.
+func (c Case) missesEarlierUpdate() bool {
+	h := c.History
+	updates := slices.DeleteFunc(slices.Sorted(slices.Values(c.witness)), func(op int) bool { return h.F(op) != locks.Update })
+	if c.anomaly.Name != locks.LostUpdate || len(updates) < 2 {
+		return false
+	}
+	return h.Type(updates[0]) == history.OK && h.Done(updates[0]) < h.Invoke(updates[1])
 }
 
 func duration(h *history.History, v history.Value, field string) time.Duration {

@@ -111,3 +111,14 @@ func TestWhenALeaseHasEnded(t *testing.T) {
 		"15 client:kill clients": false,
 	})
 }
+
+func TestTheEndOfALeaseDoesNotExplainAWriteThatTheStoreHasLost(t *testing.T) {
+	const holders = `10 n1 acquire k {"lease_ns":1000000000}; 12 n2 acquire k {}; 13 n2 update k {};`
+	for first, isExplained := range map[string]bool{"10.5 n1 update k {}": false, "10.5-14 n1 update k {}": true, "10.5 n1 update? k {}": true} {
+		run, a := caseOf(t, holders+first)
+		a.Name = "lost-update-under-lock"
+		if meets(run, a, needs(cause.LeaseEnd)) != isExplained {
+			t.Errorf("%s: want %v", first, isExplained)
+		}
+	}
+}
