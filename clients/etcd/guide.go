@@ -27,13 +27,13 @@ func guide() clients.Guide {
 		Risks: slices.Concat(bugs(), unsyncedRisks(), []clients.Risk{
 			{
 				Options: []string{"reads=serializable"}, Needs: []cause.Event{cause.OtherServer},
-				Anomalies: []string{"stale-read"},
+				Anomalies: []string{"stale-read", "early-eviction"}, // in a cache, a member that lags also misses a new entry
 				URL:       guaranteesPage,
 				Text:      stale,
 			},
 			{
 				Options: []string{"reads=local"}, Needs: []cause.Event{cause.OtherServer},
-				Anomalies: []string{"stale-read"},
+				Anomalies: []string{"stale-read", "early-eviction"},
 				URL:       guaranteesPage,
 				Text:      stale,
 			},
