@@ -74,15 +74,15 @@ func Sum(s Suite, outcomes []Outcome) Summary {
 				x.Runs = append(x.Runs, o)
 			}
 		}
-		x.decide()
+		x = x.decided()
 		x.Failure = x.failure()
 		m.Cases = append(m.Cases, x)
 	}
 	return m
 }
 
-// decide derives the state of a case from those of its runs.
-func (c *CaseSummary) decide() {
+// decided returns the case with the state that follows from those of its runs.
+func (c CaseSummary) decided() CaseSummary {
 	count := map[State]int{}
 	for _, o := range c.Runs {
 		count[o.State]++
@@ -104,6 +104,7 @@ func (c *CaseSummary) decide() {
 	default:
 		c.State = Expected
 	}
+	return c
 }
 
 // Shown returns the state that summaries show. It tells a case that has failed as expected from one that has passed.

@@ -127,8 +127,7 @@ func (c CaseSummary) onlyWorkload(name string) CaseSummary {
 	if !c.State.Allowed() { // its runs may have failed in different workloads
 		part.Need = part.Of
 	}
-	part.decide()
-	return part
+	return part.decided()
 }
 
 // isSplit reports whether each workload of a case counts as a case of its own, in the result and in JUnit.

@@ -178,7 +178,7 @@ func TestAResumedSuiteJudgesEachWorkloadAgain(t *testing.T) {
 	if j, err = Resume(runs, s); err != nil {
 		t.Fatal(err)
 	}
-	defer j.Close()
+	defer func() { _ = j.Close() }()
 	if len(j.Done) != 2 || j.Done[0].State != Undecided || j.Done[1].State != Documented {
 		t.Errorf("got %+v", j.Done)
 	}

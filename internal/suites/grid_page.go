@@ -88,7 +88,7 @@ func (m Summary) partOf(cell *Cell) CaseSummary {
 }
 
 // report returns the key of the cell's own report.
-func (c *Cell) report() reportKey {
+func (c Cell) report() reportKey {
 	if c.Shared {
 		return reportKey{c.Folder, c.Workload}
 	}

@@ -59,7 +59,7 @@ func (m Summary) enclosures() []reports.Enclosure {
 	return slices.Concat(ranked[:]...)
 }
 
-func (c *Cell) rank() int {
+func (c Cell) rank() int {
 	if c.State == Unexpected {
 		return rankFailedCell
 	}

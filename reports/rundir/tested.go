@@ -5,7 +5,7 @@ import (
 )
 
 // Holds returns how often a client has held a lock. It is 0 for other workloads, and for a run with several.
-func (r Results) Holds() int {
+func (r *Results) Holds() int {
 	for _, c := range r.Checks {
 		if c.Checker == "lock" {
 			return int(c.Figures["holds"])
@@ -15,7 +15,7 @@ func (r Results) Holds() int {
 }
 
 // Partitions counts the partitions that have taken effect.
-func (r Results) Partitions() (n int) {
+func (r *Results) Partitions() (n int) {
 	for _, f := range r.Faults {
 		if f.Fault == "partition" && f.Bit {
 			n++
@@ -26,7 +26,7 @@ func (r Results) Partitions() (n int) {
 
 // LeaderChanges counts the elections that the nodes have logged since the first fault began. A node that is
 // elected twice in a row counts once.
-func (r Results) LeaderChanges() (n int) {
+func (r *Results) LeaderChanges() (n int) {
 	leader := ""
 	for _, e := range r.Elections {
 		if len(r.Faults) > 0 && e.At >= r.Faults[0].Start && e.Node != leader {
@@ -38,7 +38,7 @@ func (r Results) LeaderChanges() (n int) {
 }
 
 // Work says how much the clients have done: "2,310 holds" for a lock, and otherwise "9,400 operations".
-func (r Results) Work() string {
+func (r *Results) Work() string {
 	if holds := r.Holds(); holds > 0 {
 		return phrase.Plural(holds, "hold")
 	}
@@ -46,7 +46,7 @@ func (r Results) Work() string {
 }
 
 // LeaderChangeWords returns "6 changes of the leader", or "" if the logs show none.
-func (r Results) LeaderChangeWords() string {
+func (r *Results) LeaderChangeWords() string {
 	n := r.LeaderChanges()
 	if n == 0 {
 		return ""

@@ -27,8 +27,9 @@ const (
 	// Porcupine first gets quickBytes for each key, which it fills in a few milliseconds. So a hard key cannot
 	// keep it from the easy ones. The remaining keys then get EasyBytes, and at last hardBytes.
 	quickBytes = 4 << 20
-	EasyBytes  = 32 << 20
 	hardBytes  = 256 << 20
+	// EasyBytes is the memory with which Porcupine decides the keys of a usual run.
+	EasyBytes = 32 << 20
 	// maxViolations limits the violations in the results. A checker describes 16 anomalies of each name, and few runs have six names.
 	maxViolations = 100
 )

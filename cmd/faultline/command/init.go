@@ -19,14 +19,7 @@ import (
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
 )
 
-func newInitCmd(env *Env) *cobra.Command {
-	var system, language, composeFile, suite string
-	var operations, pytest, queue, custom bool
-	var ci bool
-	cmd := &cobra.Command{
-		Use:   "init [FOLDER]",
-		Short: "Write a working example, to test your own application, lock or store",
-		Long: `With --client, init writes a lock of at most 20 lines into a new folder (default: mylock), with
+const initHelp = `With --client, init writes a lock of at most 20 lines into a new folder (default: mylock), with
 the helper that talks to faultline, and prints the commands that test it. Then replace the lock by
 your own. With --operations too, it writes a small application instead (default folder: myapp).
 
@@ -44,7 +37,16 @@ With --ci, it also writes a suite into the folder, and a workflow for GitHub Act
 Git repository. If the lock, the store or the system file exists already, it writes only these two.
 An application needs no suite: its workflow runs the hunt.
 
-With --ci --suite core, it writes only a workflow, which runs that included suite.`,
+With --ci --suite core, it writes only a workflow, which runs that included suite.`
+
+func newInitCmd(env *Env) *cobra.Command {
+	var system, language, composeFile, suite string
+	var operations, pytest, queue, custom bool
+	var ci bool
+	cmd := &cobra.Command{
+		Use:   "init [FOLDER]",
+		Short: "Write a working example, to test your own application, lock or store",
+		Long:  initHelp,
 		Example: `  faultline init --client redis --language python
   faultline init --client zookeeper --language java zklock
   faultline init --client redis+postgres --operations --pytest

@@ -42,12 +42,7 @@ type suiteFlags struct {
 	base uint64
 }
 
-func newSuiteCmd(env *Env) *cobra.Command {
-	f := &suiteFlags{}
-	c := &cobra.Command{
-		Use:   "suite NAME|FILE.yaml…",
-		Short: "Run a list of tests that must pass, for example in CI",
-		Long: `'faultline suite core' tests a lock, a register and a cache on ZooKeeper, Redis, etcd and the
+const suiteHelp = `'faultline suite core' tests a lock, a register and a cache on ZooKeeper, Redis, etcd and the
 bundled Raft store, in containers and under partitions. It ends with a grid that says what each
 system promises, what happened, and what Porcupine found. A weakness that the vendor documents
 is DOCUMENTED, and does not fail the suite. 'faultline init --ci --suite core' sets it up for CI.
@@ -76,7 +71,14 @@ The suites models, locks and caches compare systems. 'faultline list suites' des
 
 Exit codes: 0 all cases were as expected, 1 a case failed, 2 a case had no verdict, 253 faultline
 crashed (--resume continues the suite), 254 bad input (nothing was run), 255 a test could
-not be performed.`,
+not be performed.`
+
+func newSuiteCmd(env *Env) *cobra.Command {
+	f := &suiteFlags{}
+	c := &cobra.Command{
+		Use:   "suite NAME|FILE.yaml…",
+		Short: "Run a list of tests that must pass, for example in CI",
+		Long:  suiteHelp,
 		Example: `  faultline suite core
   faultline suite core --case raft --bug stale-read
   faultline suite zookeeper --version 3.9.3
