@@ -49,14 +49,19 @@ func (x *executor) runDense(ctx context.Context, plan Plan) (Plan, error) {
 		if ctx.Err() != nil || p.isOver() {
 			break
 		}
+		if m.atLeader && len(p.steps) > 0 && p.now()+p.pace.failover() > p.end() {
+			continue // the election would disturb the final reads
+		}
 		if !p.play(ctx, m, &s) {
 			p.sleepUntil(ctx, p.now()+skipPause)
 		}
 	}
+	p.awaitRecovery(ctx, p.patience()) // even beyond the end, since the final reads need a single leader
 	done := Plan{Format: plan.Format, Seed: plan.Seed, Time: plan.Time}
 	if len(p.steps) > 0 {
 		s := p.steps[len(p.steps)-1]
-		done.Time = min(longest, max(plan.Time, (s.At+s.For+quiet).Round(time.Second)))
+		end := max(s.At+s.For+quiet, p.now())
+		done.Time = min(longest, max(plan.Time, end.Round(time.Second)))
 	}
 	x.env.Reactions.EndAt(done.Time)
 	for _, wait := range p.measurements {
@@ -78,6 +83,11 @@ func (p *densePlayer) end() time.Duration {
 	}
 	return p.planned
 }
+
+// atMost shortens a wait that would outlast the schedule.
+func (p *densePlayer) atMost(wait time.Duration) time.Duration { return min(wait, p.end()-p.now()) }
+
+func (p *densePlayer) patience() time.Duration { return failoversAwaited * p.pace.failover() }
 
 // isOver reports whether no time is left for a further partition.
 func (p *densePlayer) isOver() bool {
@@ -119,7 +129,7 @@ func (p *densePlayer) play(ctx context.Context, m move, s *Step) bool {
 	}
 	p.measurements = append(p.measurements, p.env.Runtime.Go(func() { p.awaitGone(always, s, active) }))
 	if !m.isFollowed {
-		p.awaitRecovery(ctx)
+		p.awaitRecovery(ctx, p.atMost(p.patience()))
 	}
 	return true
 }
@@ -150,7 +160,7 @@ func (p *densePlayer) targets(ctx context.Context, m move, s Step) []string {
 // whether one has become the leader. The former leaders may go on claiming that role for a while.
 func (p *densePlayer) awaitSuccessor(ctx context.Context, cutOff, former []string) bool {
 	p.successor = ""
-	isElected := p.await(ctx, failoversAwaited*p.pace.failover(), func(ctx context.Context) bool {
+	isElected := p.await(ctx, p.atMost(p.patience()), func(ctx context.Context) bool {
 		leaders := p.env.Reactions.Leaders(ctx, cutOff...)
 		former = slices.DeleteFunc(former, func(node string) bool { return !slices.Contains(leaders, node) })
 		for _, node := range leaders {
@@ -162,7 +172,7 @@ func (p *densePlayer) awaitSuccessor(ctx context.Context, cutOff, former []strin
 	})
 	if isElected {
 		before := p.env.Reactions.ServedBy(p.successor)
-		p.await(ctx, p.pace.failover(), func(context.Context) bool {
+		p.await(ctx, p.atMost(p.pace.failover()), func(context.Context) bool {
 			return p.env.Reactions.ServedBy(p.successor) >= before+servedEnough
 		})
 	}
@@ -170,10 +180,10 @@ func (p *densePlayer) awaitSuccessor(ctx context.Context, cutOff, former []strin
 }
 
 // awaitRecovery waits until only one node leads, and all respond. If they never do, the run's last check reports that.
-func (p *densePlayer) awaitRecovery(ctx context.Context) {
+func (p *densePlayer) awaitRecovery(ctx context.Context, limit time.Duration) {
 	p.successor = ""
 	late := p.env.Nodes()
-	p.await(ctx, failoversAwaited*p.pace.failover(), func(ctx context.Context) bool {
+	p.await(ctx, limit, func(ctx context.Context) bool {
 		if len(p.env.Reactions.Leaders(ctx)) != 1 {
 			return false
 		}
@@ -184,10 +194,10 @@ func (p *densePlayer) awaitRecovery(ctx context.Context) {
 	})
 }
 
-// await polls until a condition holds, and reports whether it did within the limit, and before the schedule's end.
+// await polls until a condition holds, and reports whether it did within the limit.
 func (p *densePlayer) await(ctx context.Context, limit time.Duration, holds func(context.Context) bool) bool {
 	rt := p.env.Runtime
-	ctx, cancel := rt.WithTimeout(ctx, min(limit, p.end()-p.now()))
+	ctx, cancel := rt.WithTimeout(ctx, limit)
 	defer cancel()
 	for !holds(ctx) {
 		if rt.Sleep(ctx, probePause) != nil {

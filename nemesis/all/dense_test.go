@@ -25,6 +25,8 @@ type electing struct {
 	cutAt    time.Duration // when the leader has lost its majority, or 0
 	changes  int
 	end      time.Duration
+	// Until stepsDown, the former leader claims its role too.
+	lingers, stepsDown time.Duration
 }
 
 func (e *electing) Cut(ctx context.Context, id string, links []cluster.Link) error {
@@ -41,7 +43,7 @@ func (e *electing) Cut(ctx context.Context, id string, links []cluster.Link) err
 }
 
 func (e *electing) Mend(ctx context.Context, id string) error {
-	e.cutAt = 0
+	e.cutAt, e.stepsDown = 0, e.rt.Now()+e.lingers
 	return e.Cluster.Mend(ctx, id)
 }
 
@@ -49,6 +51,9 @@ func (e *electing) Leaders(context.Context, ...string) []string {
 	if e.cutAt > 0 && e.rt.Now() >= e.cutAt+e.election {
 		e.changes++
 		e.leader, e.cutAt = e.Nodes()[e.changes%len(e.Nodes())].Name, 0
+	}
+	if e.rt.Now() < e.stepsDown {
+		return []string{e.leader, "former"}
 	}
 	return []string{e.leader}
 }
@@ -144,5 +149,24 @@ func TestDenseScheduleIsStoredWithItsTimes(t *testing.T) {
 		if !reflect.DeepEqual(first.Targets, second.Targets) || (first.Start-second.Start).Abs() > 300*time.Millisecond || !second.Bit {
 			t.Errorf("the run had %+v, and its replay %+v", first, second)
 		}
+	}
+}
+
+func TestDenseScheduleEndsWithASingleLeader(t *testing.T) {
+	t.Parallel()
+	_, err := nemesistest.Virtual(func(rt cluster.Runtime) {
+		system := &electing{Cluster: nemesistest.NewCluster(rt, 3, 1), rt: rt, election: time.Second, leader: "n1", lingers: 4 * time.Second}
+		plan := nemesis.DensePlan(1, 3*time.Second, 3, nemesis.Pace{Failover: 2 * time.Second})
+		_, err := nemesis.Run(context.Background(), rt, plan, nemesis.Env{
+			Faults: all.All(), Cluster: system, Reactions: system,
+			Leader:   func(context.Context) (string, error) { return system.leader, nil },
+			Responds: func(context.Context, string) bool { return true },
+		})
+		if leaders := system.Leaders(context.Background()); err != nil || len(leaders) != 1 {
+			t.Errorf("the schedule has ended with the leaders %q, %v", leaders, err)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
