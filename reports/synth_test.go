@@ -313,7 +313,7 @@ func holds(s *synth, late, more int) {
 		case i == late+2 && more > 100:
 			was = int64(late + 1) // the late client wrote last
 		}
-		s.do(who, node, end-20, end-16, "update", "invoices", merge(mine, "write", last), merge(mine, "wrote", last, "read", was))
+		s.do(who, node, at+100, end-16, "update", "invoices", merge(mine, "write", last), merge(mine, "wrote", last, "read", was))
 		s.do(who, node, end, end+4, "release", "invoices", mine, mine)
 		if at += 150; i == late && more > 100 {
 			at += 100 // the lease expires first

@@ -37,7 +37,18 @@ type classifiedRun struct {
 		Anomaly, Class string
 		Count          int
 	}
-	Explanations []struct{ Anomaly, Cause, Settings string }
+	Explanations []explanation
+}
+
+type explanation struct{ Anomaly, Cause, Settings string }
+
+// withoutWrongCause corrects a result of 0.9.0, which also blamed a lease for the updates that a power cut had lost.
+func (r classifiedRun) withoutWrongCause() classifiedRun {
+	const lost = "lost-update-under-lock"
+	if slices.Equal(r.Explanations, []explanation{{lost, "crash", "fsync=no"}, {lost, "lease-end", ""}}) {
+		r.Explanations = r.Explanations[:1]
+	}
+	return r
 }
 
 // recheckWorkloads checks and reports a run with several workloads. It and each of them must keep their results.
@@ -46,7 +57,7 @@ func recheckWorkloads(u user, run string) (stored []classifiedRun) {
 	whole := parse[results](u, u.read(run+"/results.json"))
 	for line := range strings.Lines(u.run(whole.code(), "check --json "+run)) {
 		got := parse[classifiedRun](u, line)
-		want := parse[classifiedRun](u, u.read(path.Join(run, "workloads", got.Workload, "results.json")))
+		want := parse[classifiedRun](u, u.read(path.Join(run, "workloads", got.Workload, "results.json"))).withoutWrongCause()
 		if !reflect.DeepEqual(got, want) {
 			u.Errorf("%s: check gives %+v, but the run has %+v", run, got, want)
 		}
