@@ -1,0 +1,208 @@
+package render
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/plain"
+)
+
+// A Statement is one thing that a result says, such as its cause, or a situation that the run has not tested.
+type Statement struct {
+	Kind Kind   `json:"kind"`
+	Rank Rank   `json:"rank"`
+	Text string `json:"text"`
+	// Evidence has the pages that support the statement.
+	Evidence []Source `json:"evidence,omitempty"`
+	// Next says what to do about it, or is "". Commands stand between backticks.
+	Next string `json:"next,omitempty"`
+	// Of names the cases, runs or workloads that the statement is about. It is nil if it is about the whole result.
+	Of []string `json:"of,omitempty"`
+}
+
+// A Source is a page that supports a statement.
+type Source struct {
+	Name    string `json:"name"`
+	Address string `json:"address"`
+}
+
+// A Rank says which statements stay in an output that has no room for all.
+type Rank int
+
+// The ranks, beginning with the lowest.
+const (
+	Detail Rank = iota
+	Useful
+	Important
+	// Limit is the rank of what a reader must know before trusting a verdict. Every output shows such a statement, or
+	// counts it as left out.
+	Limit
+)
+
+// Statements is a block with a paragraph for each statement.
+type Statements []Statement
+
+// Limits returns the statements that limit a verdict. Whatever sums up runs carries all these.
+func (all Statements) Limits() Statements {
+	return slices.DeleteFunc(slices.Clone(all), func(s Statement) bool { return s.Rank < Limit })
+}
+
+// About returns the statements as those of a case, a run or a workload with the given name.
+func (all Statements) About(name string) Statements {
+	all = slices.Clone(all)
+	for i, s := range all {
+		all[i].Of = []string{name}
+		if len(s.Of) > 0 {
+			all[i].Of[0] += " (" + strings.Join(s.Of, ", ") + ")"
+		}
+	}
+	return all
+}
+
+// Grouped merges the statements that say the same about different things, and sorts them by their kind.
+func (all Statements) Grouped() (grouped Statements) {
+	type content struct{ kind, text, next string }
+	positions := map[content]int{}
+	for _, s := range all {
+		key := content{string(s.Kind), s.Text, s.Next}
+		i, isKnown := positions[key]
+		if !isKnown {
+			positions[key] = len(grouped)
+			grouped = append(grouped, s)
+			continue
+		}
+		names := slices.DeleteFunc(slices.Clone(s.Of), func(name string) bool { return slices.Contains(grouped[i].Of, name) })
+		grouped[i].Of, grouped[i].Rank = slices.Concat(grouped[i].Of, names), max(grouped[i].Rank, s.Rank)
+	}
+	slices.SortStableFunc(grouped, func(a, b Statement) int { return cmp.Compare(a.Kind.position(), b.Kind.position()) })
+	return grouped
+}
+
+// Within returns those statements of the highest ranks that fit into a number of lines, in their order. If a limit does
+// not fit, a last statement counts what is left out and ends with the sentence where.
+func (all Statements) Within(room int, s Screen, where string) (kept Statements) {
+	if len(all.Limits().lines(s)) > room {
+		room -= len(leftOut(all.Limits(), where).lines(s))
+	}
+	fits := make([]bool, len(all))
+	var left Statements
+	for rank := Limit; rank >= Detail; rank-- {
+		for i, statement := range all {
+			if min(statement.Rank, Limit) != rank {
+				continue
+			}
+			height := len(statement.lines(s))
+			if fits[i] = height <= room; fits[i] {
+				room -= height
+			} else if rank == Limit {
+				left = append(left, statement)
+			}
+		}
+	}
+	for i, statement := range all {
+		if fits[i] {
+			kept = append(kept, statement)
+		}
+	}
+	if left != nil {
+		kept = append(kept, leftOut(left, where))
+	}
+	return kept
+}
+
+// leftOut counts statements by their kind: "3 limits (2 not exercised, 1 warning)."
+func leftOut(left Statements, where string) Statement {
+	var counts []string
+	for _, kind := range kinds() {
+		others := slices.DeleteFunc(slices.Clone(left), func(s Statement) bool { return s.Kind != kind })
+		if len(others) > 0 {
+			counts = append(counts, strings.ToLower(string(kind))+": "+phrase.Thousands(len(others)))
+		}
+	}
+	text := phrase.Plural(len(left), "limit") + " of this result (" + strings.Join(counts, ", ") + "). " + where
+	return Statement{Kind: LeftOut, Rank: Limit, Text: text}
+}
+
+// namesShown is the number of names that a statement lists. A suite can have hundreds of cases.
+const namesShown = 3
+
+// sentence returns the text, and what it is about.
+func (s Statement) sentence() string {
+	names := s.Of
+	if more := len(names) - namesShown; more > 1 {
+		names = append(slices.Clone(names[:namesShown]), phrase.Plural(more, "other"))
+	}
+	if len(names) == 0 {
+		return s.Text
+	}
+	return s.Text + " [" + strings.Join(names, "; ") + "]"
+}
+
+func (s Statement) lines(screen Screen) []string {
+	label := ""
+	if s.Kind.hasLabel() {
+		label = string(s.Kind)
+	}
+	lines := Paragraph(join(": ", label, join(" ", s.sentence(), s.Next))).lines(screen)
+	if s.Kind == NextStep {
+		lines = screen.unbroken().hang(labelHead("next"), "", s.Next)
+	}
+	for _, source := range s.Evidence {
+		lines = append(lines, Path{Label: "source", Text: source.Address}.lines(screen)...)
+	}
+	return lines
+}
+
+func (s Statement) markdown() string {
+	parts := []string{"", escapeMarkdown(s.sentence()), withCode(s.Next, escapeMarkdown, codeSpan)}
+	if s.Kind.hasLabel() {
+		parts[0] = markdownLabel(string(s.Kind))
+	}
+	for _, source := range s.Evidence {
+		if isSafe(source.Address) {
+			address := strings.NewReplacer("(", "%28", ")", "%29", " ", "%20", "<", "%3C", ">", "%3E").Replace(plain.Clean(source.Address))
+			parts = append(parts, "See ["+escapeMarkdown(source.Name)+"]("+address+").")
+		}
+	}
+	return join(" ", parts...)
+}
+
+func codeSpan(text string) string { return "`" + clean(text) + "`" }
+
+// withCode escapes a sentence whose commands stand between backticks.
+func withCode(sentence string, text, code func(string) string) (escaped string) {
+	parts := strings.Split(sentence, "`")
+	for i, part := range parts {
+		if i%2 == 1 && i < len(parts)-1 {
+			escaped += code(part)
+		} else {
+			escaped += text(part)
+		}
+	}
+	return escaped
+}
+
+func (s Statement) html() string {
+	code := func(text string) string { return element("code", "", escapeHTML(text)) }
+	parts := []string{escapeHTML(s.sentence()), withCode(s.Next, escapeHTML, code)}
+	for _, source := range s.Evidence {
+		parts = append(parts, "See "+link(source.Address, escapeHTML(source.Name))+".")
+	}
+	if s.Rank == Limit {
+		return definition(string(s.Kind), element("span", ` class="limit"`, join(" ", parts...)))
+	}
+	return definition(string(s.Kind), join(" ", parts...))
+}
+
+func (all Statements) lines(s Screen) (lines []string) {
+	for _, statement := range all {
+		lines = append(lines, statement.lines(s)...)
+	}
+	return lines
+}
+
+func (all Statements) markdown() string { return joinEach(all, Statement.markdown, "\n\n") }
+
+func (all Statements) html() string { return definitions(joinEach(all, Statement.html, "\n")) }

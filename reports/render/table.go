@@ -1,0 +1,243 @@
+package render
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+)
+
+// A Table aligns cells in columns. In text, it breaks the cells into lines until the table fits the screen.
+type Table struct {
+	// Head has the titles of the columns. It may be nil, except for Markdown.
+	Head []string
+	Rows [][]Cell
+	// Unbroken keeps each row in one line of text, so that programs can find it. Text then leaves out the Head, and
+	// puts the notes of the cells below their row.
+	Unbroken bool
+	// Class is that of the table on a page.
+	Class string
+}
+
+// A Cell is a text in a Table.
+type Cell struct {
+	Text string
+	Tone Tone
+	// Badge is set for a result such as PASS.
+	Badge bool
+	// Link is the address to which the cell leads on a page.
+	Link string
+	// Notes stand below the text.
+	Notes []Cell
+}
+
+// Cells returns a cell for each text.
+func Cells(texts ...string) (row []Cell) {
+	for _, text := range texts {
+		row = append(row, Cell{Text: text})
+	}
+	return row
+}
+
+const (
+	// gap separates the columns of text.
+	gap = "  "
+	// narrowestColumn keeps numbers readable beside names that are far too long.
+	narrowestColumn = 6
+	// brokenWordCost makes a word that is broken in two worse than many further lines.
+	brokenWordCost = 1000
+)
+
+func (t Table) lines(s Screen) (all []string) {
+	rows := t.Rows
+	if t.Head != nil && rows != nil && !t.Unbroken {
+		rows = slices.Concat([][]Cell{Cells(t.Head...)}, rows)
+	}
+	var notes []Document
+	if t.Unbroken {
+		rows, notes = withoutNotes(rows)
+	}
+	widths := columnWidths(rows)
+	if s.Width > 0 && !t.Unbroken {
+		narrow(rows, widths, s.room())
+	}
+	for i, row := range rows {
+		all = append(all, rowLines(s, row, widths)...)
+		if t.Unbroken {
+			all = append(all, s.indented(notes[i], 2*len(gap))...)
+		}
+	}
+	return all
+}
+
+// withoutNotes takes the notes from the cells, and returns those of each row as paragraphs.
+func withoutNotes(rows [][]Cell) (bare [][]Cell, notes []Document) {
+	for _, row := range rows {
+		var own Document
+		row = slices.Clone(row)
+		for i, cell := range row {
+			for _, note := range cell.Notes {
+				own = append(own, Paragraph(note.Text))
+			}
+			row[i].Notes = nil
+		}
+		bare, notes = append(bare, row), append(notes, own)
+	}
+	return bare, notes
+}
+
+// wrapped returns the text and the notes of a cell in lines. Those with a long word are wider than the columns.
+func (c Cell) wrapped(columns int) []string {
+	lines := []string{clean(c.Text)}
+	if width(lines[0]) > columns {
+		lines = wrap(c.Text, columns)
+	}
+	for _, note := range c.Notes {
+		lines = append(lines, note.wrapped(columns)...)
+	}
+	return lines
+}
+
+func widest(lines []string) (columns int) {
+	for _, line := range lines {
+		columns = max(columns, width(line))
+	}
+	return columns
+}
+
+// columnWidths returns the width of the widest cell in each column.
+func columnWidths(rows [][]Cell) (widths []int) {
+	for _, row := range rows {
+		for i, cell := range row {
+			if i == len(widths) {
+				widths = append(widths, 0)
+			}
+			widths[i] = max(widths[i], widest(cell.wrapped(math.MaxInt)))
+		}
+	}
+	return widths
+}
+
+// narrow reduces the widths until the table fits into the room. Each step narrows the column for which that costs least.
+func narrow(rows [][]Cell, widths []int, room int) {
+	total := len(gap) * (len(widths) - 1)
+	for i := range widths {
+		widths[i] = min(widths[i], max(room, narrowestColumn))
+		total += widths[i]
+	}
+	for ; total > room; total-- {
+		best, least := -1, math.MaxInt
+		for i := range widths {
+			if widths[i] <= narrowestColumn {
+				continue
+			}
+			widths[i]--
+			cost := layoutCost(rows, widths)
+			widths[i]++
+			if cost < least || cost == least && widths[i] > widths[best] {
+				best, least = i, cost
+			}
+		}
+		if best < 0 {
+			return
+		}
+		widths[best]--
+	}
+}
+
+// layoutCost returns the number of lines of a table, and adds a penalty for each letter that breaks a word.
+func layoutCost(rows [][]Cell, widths []int) (cost int) {
+	for _, row := range rows {
+		height := 0
+		for i, cell := range row {
+			lines := cell.wrapped(widths[i])
+			height = max(height, len(lines))
+			cost += brokenWordCost * max(0, widest(lines)-widths[i])
+		}
+		cost += height
+	}
+	return cost
+}
+
+// rowLines returns a line for each line of the highest cell. It breaks the words that are too long for their column.
+func rowLines(s Screen, row []Cell, widths []int) (lines []string) {
+	start := 0
+	for i, cell := range row {
+		n := 0
+		for _, line := range cell.wrapped(widths[i]) {
+			for part := range slices.Chunk([]rune(pad(line, 1)), max(1, widths[i])) {
+				if n == len(lines) {
+					lines = append(lines, "")
+				}
+				lines[n] = strings.TrimRight(pad(lines[n], start)+s.paint(cell.Tone, strings.TrimRight(string(part), " ")), " ")
+				n++
+			}
+		}
+		start += widths[i] + len(gap)
+	}
+	return lines
+}
+
+func (t Table) markdown() string {
+	if len(t.Rows) == 0 {
+		return ""
+	}
+	line := func(row []Cell) string {
+		text := "|"
+		for _, cell := range row {
+			text += " " + cell.markdown() + " |"
+		}
+		return text
+	}
+	rule := strings.Repeat("|---", len(t.Head)) + "|"
+	return line(Cells(t.Head...)) + "\n" + rule + "\n" + joinEach(t.Rows, line, "\n")
+}
+
+func (c Cell) markdown() string {
+	text := escapeMarkdown(c.Text)
+	if c.Badge {
+		text = c.Tone.mark() + text
+	} else if c.Tone == Bad && text != "" {
+		text = "**" + text + "**"
+	}
+	return join("<br>", text, joinEach(c.Notes, Cell.markdown, "<br>"))
+}
+
+func (t Table) html() string {
+	if len(t.Rows) == 0 {
+		return ""
+	}
+	title := func(text string) string { return `<th scope="col">` + escapeHTML(phrase.Capital(text)) + "</th>" }
+	row := func(cells []Cell) string {
+		text := "<tr>"
+		for i, cell := range cells {
+			column := "" // a narrow page shows the title in each cell
+			if i < len(t.Head) {
+				column = ` data-column="` + escapeHTML(t.Head[i]) + `"`
+			}
+			text += "<td" + class(cell.background()) + column + ">" + cell.html() + "</td>"
+		}
+		return text + "</tr>"
+	}
+	head := element("thead", "", element("tr", "", joinEach(t.Head, title, "")))
+	table := element("table", class(Tone(t.Class)), head+element("tbody", "", joinEach(t.Rows, row, "\n")))
+	return element("div", ` class="card scroll" tabindex="0"`, table)
+}
+
+// background returns the tone of a whole cell. A badge has its own.
+func (c Cell) background() Tone {
+	if c.Badge {
+		return ""
+	}
+	return c.Tone
+}
+
+func (c Cell) html() string {
+	text := escapeHTML(c.Text)
+	if c.Badge {
+		text = badge(c.Tone, c.Text)
+	}
+	note := func(n Cell) string { return element("div", class(n.background()), n.html()) }
+	return link(c.Link, text) + joinEach(c.Notes, note, "")
+}
