@@ -1,6 +1,7 @@
 package render
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -20,6 +21,15 @@ type Table struct {
 	Class string
 }
 
+// A Wide block has too many columns for text, which shows Narrow instead.
+type Wide struct {
+	Block
+
+	Narrow Block
+}
+
+func (w Wide) lines(s Screen) []string { return w.Narrow.lines(s) }
+
 // A Cell is a text in a Table.
 type Cell struct {
 	Text string
@@ -30,6 +40,10 @@ type Cell struct {
 	Link string
 	// Notes stand below the text.
 	Notes []Cell
+	// Heading is set if the cell names its row on a page. Alone in a row, it names the rows below it.
+	Heading bool
+	// Bar is the length of a bar below the text on a page, as a percentage of the cell's width, or 0.
+	Bar int
 }
 
 // Cells returns a cell for each text.
@@ -216,7 +230,14 @@ func (t Table) html() string {
 			if i < len(t.Head) {
 				column = ` data-column="` + escapeHTML(t.Head[i]) + `"`
 			}
-			text += "<td" + class(cell.background()) + column + ">" + cell.html() + "</td>"
+			tag := "td"
+			if cell.Heading {
+				tag, column = "th", ""
+			}
+			if cell.Heading && len(cells) == 1 {
+				column = ` colspan="100"`
+			}
+			text += "<" + tag + class(cell.background()) + column + ">" + cell.html() + "</" + tag + ">"
 		}
 		return text + "</tr>"
 	}
@@ -239,5 +260,9 @@ func (c Cell) html() string {
 		text = badge(c.Tone, c.Text)
 	}
 	note := func(n Cell) string { return element("div", class(n.background()), n.html()) }
-	return link(c.Link, text) + joinEach(c.Notes, note, "")
+	text = link(c.Link, text) + joinEach(c.Notes, note, "")
+	if c.Bar > 0 {
+		text += fmt.Sprintf(`<i style="width:%d%%"></i>`, c.Bar)
+	}
+	return text
 }
