@@ -57,7 +57,7 @@ func Wrong(h *history.History, a checker.Anomaly) int {
 		return only(w.where(w.readsFromOthers))
 	case w.isStaleEntry():
 		return w.staleGet()
-	case w.is("stale-read", "lost", "lost-write", "resurrected", "not-bounded-staleness"):
+	case w.is("stale-read", "lost", "lost-write", "resurrected", "not-bounded-staleness", "not-read-your-writes"):
 		return w.outdatedAnswer()
 	}
 	return w.decisive(w.where(w.answers))

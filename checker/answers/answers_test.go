@@ -35,6 +35,11 @@ func TestWrong(t *testing.T) {
 			p1 n1 write 2     |-|
 			p2 n2 read 1          |-|
 			p2 n2 read 2              |-|`, []int{0, 1, 2, 3}, 2},
+		"the client has overwritten the value of its first read": {"not-read-your-writes", `
+			p1 n1 write 39 |-|
+			p1 n1 write 42     |-|
+			p1 n2 read 39          |-|
+			p1 n2 read 42              |-|`, []int{0, 1, 2, 3}, 2},
 		"a write that ends last is not wrong": {"aborted-read", `
 			p1 n1 write 1 |---------!
 			p2 n2 read 1    |-|`, []int{0, 1}, 1},
