@@ -11,7 +11,6 @@ package faultlinetest
 import (
 	"cmp"
 	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -23,6 +22,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/gotest"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
@@ -93,22 +93,23 @@ func report(tb testing.TB, run faultline.Run) {
 	tb.Helper()
 	source, repeat := sourceOf(run), gotest.CommandWithSeed(tb, run.Seed)
 	page := "Report: " + filepath.Join(run.Folder, rundir.IndexFile)
-	if verdict.OfRun(run.Results).ExitCode != exit.Valid {
+	isValid := verdict.OfRun(run.Results).ExitCode == exit.Valid
+	head := render.Document{render.Paragraph(passLine(run))}
+	if !isValid {
 		f := reports.FailureOf(source)
-		f.Sentence, f.Cause, f.Advice = withoutFlags(f.Sentence), withoutFlags(f.Cause), withoutFlags(f.Advice)
-		f.Repeat = repeat
-		tb.Errorf("%s\n%s", strings.Join(f.Lines(0), "\n"), page)
-		return
+		f.Repeat = ""
+		head = f.Document()
 	}
-	lines := []string{passLine(run)}
-	for _, reservation := range reports.Reservations(source) {
-		lines = append(lines, withoutFlags(reservation))
+	limits := reports.Limits(run.Results, run.Folder).Beside(head.Text(render.Screen{}))
+	text := withoutFlags(render.Document{head, limits}.Text(render.Screen{})) + "Repeat: " + repeat
+	switch {
+	case !isValid:
+		tb.Errorf("%s\n%s", text, page)
+	case gotest.KeepsPasses():
+		tb.Logf("%s\n%s", text, page)
+	default:
+		tb.Logf("%s", text)
 	}
-	lines = append(lines, "Repeat: "+repeat)
-	if gotest.KeepsPasses() {
-		lines = append(lines, page)
-	}
-	tb.Logf("%s", strings.Join(lines, "\n"))
 }
 
 // sourceOf reads what the story of a run needs. A file that cannot be read only shortens the story.

@@ -55,15 +55,6 @@ func promiseWords(r rundir.Results) string {
 	return promiseSentence(r)
 }
 
-// inferredPromise marks a promise that the verdict is about as our inference, or returns "".
-func inferredPromise(r rundir.Results) string {
-	promise, _ := verdict.PromiseOf(&r)
-	if !promise.Inferred || r.Error != "" || r.Client != "" || promiseWords(r) != "" {
-		return ""
-	}
-	return r.Consistency.PromiseClause(phrase.System(checker.Short(r.System))) + "."
-}
-
 // nextStep says how to get a verdict, or what to do about the anomaly of the story. It returns "" if there is nothing
 // to do. Commands stand between backticks. examined is set if the run has had its experiments.
 func nextStep(r rundir.Results, found experiments.Summary) string {

@@ -131,12 +131,13 @@ func TestLongScenarioKeepsItsEnd(t *testing.T) {
 	}
 }
 
-func TestFullTextBeginsAndEndsWithTheVerdict(t *testing.T) {
+func TestFullTextHasTheVerdictOnceAtItsEnd(t *testing.T) {
 	t.Parallel()
 	for name, shape := range situations() {
-		lines := strings.Split(strings.TrimSpace(textOf(t, readSynth(t, shape), TextOptions{})), "\n")
-		if last := lines[len(lines)-1]; last != lines[0] {
-			t.Errorf("%s begins with %q, but ends with %q", name, lines[0], last)
+		s := readSynth(t, shape)
+		text := textOf(t, s, TextOptions{})
+		if sentence := Sentence(forReaders(s.Results, s.History)); !strings.HasSuffix(text, "  "+sentence+"\n") || strings.Count(text, sentence) != 1 {
+			t.Errorf("%s:\n%s", name, text)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func TestEachOutputNamesTheDamageThatALockAllows(t *testing.T) {
 	long := strings.Repeat("a warning that competes for the few lines of a brief text ", 5)
 	s.Results.Warnings = []string{long, long, long}
 	var annotations strings.Builder
-	if err := WriteAnnotations(&annotations, s.Results); err != nil {
+	if err := WriteAnnotations(&annotations, s.Results, ""); err != nil {
 		t.Fatal(err)
 	}
 	outputs := everyOutput(t, s)

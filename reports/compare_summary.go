@@ -170,3 +170,13 @@ func wrapWithin(text string, width int) (lines []string) {
 	}
 	return lines
 }
+
+// textWidth is the width of a comparison's sentences.
+const textWidth = 95
+
+func widest(lines []string) (columns int) {
+	for _, line := range lines {
+		columns = max(columns, len([]rune(line)))
+	}
+	return columns
+}

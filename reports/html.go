@@ -8,17 +8,16 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/reports/internal/reach"
-	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
-	"github.com/faultline-dev/faultline/reports/rundir/experiments"
 	"github.com/faultline-dev/faultline/reports/sequence"
+	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
 //go:embed assets/index.html.tmpl
@@ -55,37 +54,35 @@ const (
 
 // page contains the data for the template of index.html.
 type page struct {
-	Title, Class, Word, Lead      string
-	Headline, Details, Outage     string
-	Style                         template.CSS
-	Script                        template.JS
-	R                             rundir.Results // of the whole run
-	Reading, Folded, Facts, Asked []fact
-	Settings, FaultDocs, Paths    []fact
-	Labels                        []string // the classes of the anomalies
-	Answer                        []answerRow
-	Porcupine                     *pagePorcupine // nil if Porcupine has no result
-	Client                        []string
-	Notable                       []notableLog
-	Notes                         []note
-	Story                         *pageStory
-	Rows                          []workloadRow
-	Workloads                     []*pageWorkload
-	Faults, MoreFaults            []pageFault
-	FaultsLeft                    string
-	Foreign                       bool // the history is from another tool
-	Clocks                        *clocks
-	Described                     []pageNode
-	Files                         []string
-	SpaceTime, Requests           template.HTML
-	Crash                         *rundir.CrashState
-	SpaceTimeLeft                 string
-	Rounds                        *roundTables
-	Reach                         *reach.Figure
-	Footer                        string
-	Experiments                   experiments.Summary
-	Divergence                    string
-	Consequences                  []consequence
+	Title, Class, Word, Lead   string
+	Headline, Details          string
+	Style                      template.CSS
+	Script                     template.JS
+	R                          rundir.Results // of the whole run
+	Facts, Asked               []fact
+	Settings, FaultDocs, Paths []fact
+	Labels                     []string // the classes of the anomalies
+	Said                       said
+	Porcupine                  *pagePorcupine // nil if Porcupine has no result
+	Client                     []string
+	Notable                    []notableLog
+	Story                      *pageStory
+	Rows                       []workloadRow
+	Workloads                  []*pageWorkload
+	Faults, MoreFaults         []pageFault
+	FaultsLeft                 string
+	Foreign                    bool // the history is from another tool
+	Clocks                     *clocks
+	Described                  []pageNode
+	NodesError                 string
+	Files                      []string
+	SpaceTime, Requests        template.HTML
+	Crash                      *rundir.CrashState
+	SpaceTimeLeft              string
+	Rounds                     *roundTables
+	Reach                      *reach.Figure
+	Footer                     string
+	Consequences               []consequence
 
 	report
 
@@ -93,11 +90,6 @@ type page struct {
 }
 
 type fact struct{ Name, Value string }
-
-type note struct {
-	Title string
-	Items []string
-}
 
 type pageIncident struct {
 	Title, Context, MoreText string
@@ -200,7 +192,7 @@ func newPage(s Source) *page {
 		report: x, R: r, Class: r.Verdict.String(), Word: r.Verdict.String(),
 		Style: template.CSS(indexStyle + storyStyle), Script: template.JS(indexScript), //nolint:gosec // our own files
 		colors: faultColors(r.Faults), Rows: workloadRows(r), Files: fileNames(s.Dir), Footer: footer(s),
-		Experiments: a.experiments, Divergence: joinUnits(a.divergence), Consequences: a.consequences,
+		Labels: verdict.Labels(r), Story: newPageStory(a.story), Consequences: a.consequences,
 	}
 	for position := range x.workloads {
 		p.Workloads = append(p.Workloads, newPageWorkload(x, position, p.colors))
@@ -209,7 +201,7 @@ func newPage(s Source) *page {
 	if r.Verdict == checker.Valid {
 		details = join(details, verifiedWords(r))
 	}
-	p.Headline, p.Details, p.Outage = joinUnits(first), joinUnits(details), joinUnits(outageWords(r))
+	p.Headline, p.Details = joinUnits(first), joinUnits(details)
 	if r.Error != "" {
 		p.Class, p.Word = "unknown", "not tested"
 	}
@@ -217,30 +209,35 @@ func newPage(s Source) *page {
 	if p.Foreign = fromFile(r); p.Foreign {
 		p.Title = p.Word + ": " + cmp.Or(r.Run, subject(r))
 	}
-	p.answer()
 	p.porcupine()
-	p.explain()
-	p.story()
+	p.say(join(first, details))
 	p.facts()
-	p.notes()
 	p.cluster()
 	return p
 }
 
-// explain adds the explanations of the verdict.
-func (p *page) explain() {
-	lead := p.lead()
-	if c := lead.r.Consistency; c != nil && c.Promised != nil && c.Promised.Note != "" {
-		p.Reading = append(p.Reading, fact{documentedPromise, plain.Clip(c.Promised.Note, aboutRunes)})
+// said has the statements of a page, by their place.
+type said struct {
+	// Findings and Answer stand beside the story. More is folded if there is one.
+	Findings, Answer, More template.HTML
+}
+
+// say gives each statement its place below the headline.
+func (p *page) say(headline string) {
+	// The lead, the list of consequences and the row of facts show these kinds.
+	_, all := p.statements().Beside(headline).Split(render.Explanation, render.Consequences, render.Work, render.Settings)
+	if len(p.R.Anomalies) > 0 {
+		p.Lead = joinUnits(p.account.explanation())
 	}
-	for _, f := range reading(lead.r, lead.History) {
-		if f.Name != possibleCause || p.R.Verdict != checker.Invalid { // else it is a part of the answer
-			p.Reading = append(p.Reading, fact{f.Name, pageSentence(f.Value)})
+	for i, s := range all {
+		if s.Kind == render.Porcupine && p.Porcupine != nil && p.Porcupine.Drawings != nil {
+			all[i].Evidence = []render.Source{{Name: "Porcupine's drawing", Address: "#" + p.Porcupine.Drawings[0].ID}}
 		}
 	}
-	if never := notExercised(p.R); never != "" {
-		p.Reading = append(p.Reading, fact{"Not exercised", upper(never)})
-	}
+	shared, all := all.Split(render.InCommon)
+	more, answer := all.Details()
+	p.Said.Findings = render.Document{shared, experimentsSection(p.account.experiments)}.HTML()
+	p.Said.Answer, p.Said.More = render.Document{answer}.HTML(), render.Document{more}.HTML()
 }
 
 // cluster adds the sections about the nodes and the faults, as the first workload has recorded them.
@@ -276,10 +273,7 @@ func fileNames(dir string) []string {
 // pageSentence formats a checker's explanation for the page.
 func pageSentence(s string) string { return joinUnits(upper(s)) }
 
-// joinUnits replaces the spaces between numbers and units by non-breaking spaces.
-func joinUnits(s string) string { return unit().ReplaceAllString(s, "$1\u00a0$2") }
-
-func unit() *regexp.Regexp { return regexp.MustCompile(`(\d) (s|ms|µs|ns|%)\b`) }
+func joinUnits(s string) string { return render.JoinUnits(s) }
 
 func footer(s Source) string {
 	f := "Written by faultline"

@@ -2,51 +2,15 @@ package reports
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
 )
-
-// notes adds notes about problems of the run at the top of the page.
-func (p *page) notes() {
-	r := p.R
-	if len(r.Notes) > 0 {
-		p.Notes = append(p.Notes, note{"How the history was read:", r.Notes})
-	}
-	if len(r.Warnings) > 0 {
-		p.Notes = append(p.Notes, note{"Warnings:", r.Warnings})
-	}
-	for _, w := range p.workloads {
-		if len(w.r.Power.Missing) > 0 && r.Verdict != checker.Invalid {
-			p.Notes = append(p.Notes, note{p.titled("Insufficient coverage", w) + ":", w.r.Power.Missing})
-		}
-	}
-	first := p.workloads[0]
-	var soft []string
-	for _, f := range first.r.Faults {
-		if !f.Bit || f.Relevant != nil {
-			soft = append(soft, faultWords(f)+evidenceWords(f.Evidence))
-		}
-	}
-	if len(soft) > 0 {
-		left := max(0, len(soft)-8)
-		soft = soft[:len(soft)-left]
-		if left > 0 {
-			soft = append(soft, fmt.Sprintf("and %d more", left))
-		}
-		p.Notes = append(p.Notes, note{"Faults whose effect was not verified:", soft})
-	}
-	if h := first.History; h != nil && !h.Ended && !p.Foreign {
-		p.Notes = append(p.Notes, note{"The history is incomplete: operations without a result have an unknown outcome.", nil})
-	}
-}
 
 // evidenceWords returns the measurements of a fault in one line.
 func evidenceWords(v any) string {
@@ -81,31 +45,6 @@ func (p *pageWorkload) anomalies(resultsFile string) {
 	}
 	if n := len(p.R.Anomalies) - pageMore; n > 0 {
 		p.MoreText = moreText(n) + " in " + resultsFile + "."
-	}
-}
-
-// story adds the story of a run with anomalies.
-func (p *page) story() {
-	if len(p.R.Anomalies) == 0 {
-		return
-	}
-	p.Story, p.Lead = newPageStory(p.account.story), joinUnits(p.account.explanation())
-	p.Reading = slices.DeleteFunc(p.Reading, func(f fact) bool { return f.Name == violatedRule }) // the answer has it
-	if p.Story != nil {
-		p.foldReading()
-	}
-}
-
-// foldReading moves the explanations that a story makes secondary out of the first screen.
-func (p *page) foldReading() {
-	all := p.Reading
-	p.Reading = nil
-	for _, f := range all {
-		if f.Name == whyReal || f.Name == documentedPromise {
-			p.Folded = append(p.Folded, f)
-		} else {
-			p.Reading = append(p.Reading, f)
-		}
 	}
 }
 

@@ -23,7 +23,7 @@ func (p *page) describeNodes(dir string) {
 	}
 	nodes, err := (&rundir.Folder{Path: dir}).Nodes()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		p.Notes = append(p.Notes, note{"Cannot show the nodes", []string{err.Error()}})
+		p.NodesError = err.Error()
 	}
 	for _, n := range nodes[:min(len(nodes), maxPageNodes)] {
 		var programs []string

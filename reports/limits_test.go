@@ -140,22 +140,3 @@ func TestComparisonsOfManyNamesEnd(t *testing.T) {
 		t.Errorf("24 runs took %v", took)
 	}
 }
-
-// TestFence checks that a command with many backticks becomes a code block without delay.
-func TestFence(t *testing.T) {
-	t.Parallel()
-	for command, want := range map[string]string{
-		"a":           "```sh\na\n```",
-		"a `b` ``c``": "```sh\na `b` ``c``\n```",
-		"```\nb ````": "`````sh\n```�b ````\n`````",
-	} {
-		if got := fence(command); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-	start := time.Now()
-	fence(strings.Repeat("`", 4<<20))
-	if took := time.Since(start); took > quadratic {
-		t.Errorf("%v for 4 MB", took)
-	}
-}

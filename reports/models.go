@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -64,29 +63,6 @@ func settingText(name, value string, assumed []string) string {
 		return name + "=" + value + " (assumed)"
 	}
 	return name + "=" + value
-}
-
-// headLines returns the sentences that follow the verdict: whether the faults were verified, whether the machine
-// was overloaded, whether the system's own promise held, and what Porcupine thinks.
-func (x report) headLines() (lines []string) {
-	r, lead := x.whole.r, x.lead().r
-	if r.Error != "" {
-		return nil
-	}
-	if verified := verifiedWords(r); verified != "" && r.Verdict == checker.Valid {
-		lines = append(lines, verified)
-	}
-	if r.Overloaded() {
-		lines = append(lines, overloadWords(r))
-	}
-	promise := cmp.Or(promiseWords(lead), inferredPromise(lead))
-	if promise != "" {
-		lines = append(lines, promise)
-	}
-	if r.Porcupine != nil {
-		lines = append(lines, r.Porcupine.String())
-	}
-	return lines
 }
 
 // overloadWords says what an overloaded machine means for the verdict of a run.

@@ -35,6 +35,9 @@ func TestHeadOfAReport(t *testing.T) {
 			t.Fatal(err)
 		}
 		head, rest, _ := strings.Cut(strings.Join(strings.Fields(strings.ReplaceAll(b.String(), `\`, "")), " "), "Stale read")
+		if form == "text" { // it ends with its headline
+			head += rest[strings.LastIndex(rest, "INVALID"):]
+		}
 		for _, want := range []string{"etcd 3.6", "promises sequential consistency for each connection, and that held", "Porcupine agrees on 10 of 10 keys", "reads=local, cas=0"} {
 			if !strings.Contains(head, want) || strings.Contains(head, "timeout=") {
 				t.Errorf("%s: the head lacks %q, or has a random option", form, want)

@@ -45,16 +45,3 @@ func pathFacts(r rundir.Results) (facts []fact) {
 	}
 	return facts
 }
-
-func (t *texter) paths(r rundir.Results) {
-	facts, width := pathFacts(r), 0
-	if len(facts) > 0 {
-		t.printf("\n%s\n", t.paint(bold, "exercised"))
-	}
-	for _, f := range facts {
-		width = max(width, widest([]string{plain.Clean(f.Name)}))
-	}
-	for _, f := range facts {
-		t.printf("  %s  %s\n", pad(plain.Clean(f.Name), width), f.Value)
-	}
-}

@@ -23,9 +23,7 @@ const (
 
 // pagePorcupine is Porcupine's part of a page.
 type pagePorcupine struct {
-	// Name and Text are the row on the first screen.
-	Name, Text string
-	Drawings   []drawingLink
+	Drawings []drawingLink
 	// Packed is Porcupine's own page with all drawings, which viewer.js shows in a frame. See pack.
 	Packed string
 	// Missing says why there are no drawings, although there should be some.
@@ -47,10 +45,7 @@ func (p *page) porcupine() {
 	if porcupineWords(p.R) == "" {
 		return
 	}
-	section := &pagePorcupine{Name: "Porcupine", Text: o.String()}
-	if len(o.Disagreed) > 0 {
-		section.Name = "Warning"
-	}
+	section := &pagePorcupine{}
 	p.Porcupine = section
 	all, packed, err := packDrawings(append(p.drawViolations(), p.drawLegalKeys()...))
 	if err != nil {
@@ -166,16 +161,6 @@ func porcupineCheck(r rundir.Results) []rundir.Check {
 		remarks += "; the verdict is about a weaker promise"
 	}
 	return []rundir.Check{{Checker: "porcupine", Verdict: o.Verdict(), Ops: r.Ops.Total, Duration: o.Duration, Reason: remarks}}
-}
-
-// porcupine returns Porcupine's result for a brief text. A result always stays, but the reason why there
-// is none gives way to the story.
-func (t *texter) porcupine(r rundir.Results) passage {
-	need := reserved
-	if r.Porcupine != nil && r.Porcupine.NotRun != "" {
-		need = important
-	}
-	return t.passage(need, porcupineWords(r))
 }
 
 // porcupineWords returns Porcupine's result, or "" if the run has none.

@@ -19,50 +19,6 @@ import (
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
-// Names of explanations.
-const (
-	possibleCause     = "Possible cause"
-	whyReal           = "Why it is real"
-	documentedPromise = "Documented promise"
-)
-
-// reading returns explanations of the verdict, such as what was expected and why the client cannot
-// be the cause. h may be nil.
-func reading(r rundir.Results, h *history.History) []fact {
-	var facts []fact
-	add := func(name, text string) {
-		if text != "" {
-			facts = append(facts, fact{name, text})
-		}
-	}
-	switch {
-	case r.Error != "":
-		add("What this means", "The test could not be run. This says nothing about the system.")
-	case r.Verdict == checker.Unknown && fromFile(r):
-		add("What this means", "The history may or may not contain an anomaly.")
-	case r.Verdict == checker.Unknown:
-		add("What this means", "The run says nothing about the system, because it could have missed a bug.")
-		add(possibleCause, causeWords(r))
-		add("Errors returned to clients", errorWords(r, h))
-	case r.Verdict == checker.Invalid && len(r.Anomalies) > 0:
-		a := verdict.LeadAnomaly(r)
-		add(violatedRule, quoted(ruleOf(r, a)))
-		add("Required level", requiredLevel(r))
-		add(possibleCause, citedCause(r))
-		add(whyReal, blame(r, h, newWitness(actorsOf(r), h, a, 1)))
-		add("Errors returned to clients", errorWords(r, h))
-		if promisedLevel(r) != "" { // one short sentence; all other models are in a table
-			add("Consistency", modelWords(r))
-		}
-	case r.Verdict == checker.Valid:
-		add("Consistency", violatedLevels(r))
-		if weakLevel(r) != "" {
-			add("Consistency", modelWords(r))
-		}
-	}
-	return facts
-}
-
 // fromFile reports whether the results are those of a history file without a run's folder.
 func fromFile(r rundir.Results) bool { return r.System == "" && r.Workload == "" }
 

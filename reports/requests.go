@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -21,10 +20,4 @@ func shownExchanges(r rundir.Results) []rundir.Exchange {
 		return r.Exchanges
 	}
 	return sequence.Until(r.Exchanges, slices.Max(slices.Collect(maps.Values(first))))
-}
-
-func (t *texter) requests(r rundir.Results) {
-	if lines := sequence.Lines(shownExchanges(r)); lines != nil {
-		t.printf("\n%s\n", strings.Join(lines, "\n"))
-	}
 }

@@ -35,8 +35,3 @@ func allowedLosses(r rundir.Results) string {
 	}
 	return strings.Join(sentences, " ")
 }
-
-// beyondPromise returns a paragraph on the damage that a lock's promise allows, or "" if the run had none.
-func beyondPromise(r rundir.Results) string {
-	return labelled("Beyond the promise: ", verdict.BeyondPromise(r))
-}

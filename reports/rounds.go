@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
@@ -101,15 +103,14 @@ func roundWords(r rundir.Round) string {
 	return plain.Clean(strings.Join(sentences, " "))
 }
 
-// rounds writes the rounds that led to the worst anomaly, or else the last ones.
-func (t *texter) rounds(r rundir.Results) {
-	tables := newRoundTables(r)
-	if tables == nil {
-		return
+// roundsSection has the rounds that led to the worst anomaly, or else the last ones.
+func roundsSection(r rundir.Results) render.Section {
+	var list render.Table
+	if tables := newRoundTables(r); tables != nil {
+		list.Head = []string{"round", "what happened"}
+		for _, row := range tables.Shown {
+			list.Rows = append(list.Rows, render.Cells(strconv.Itoa(row.No), row.Text))
+		}
 	}
-	t.printf("\n%s\n", t.paint(bold, "rounds"))
-	for _, row := range tables.Shown {
-		head := fmt.Sprintf("  %d. ", row.No)
-		t.hang(head, len(head), row.Text)
-	}
+	return render.Section{Title: "rounds", Body: render.Document{list}}
 }

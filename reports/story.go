@@ -6,7 +6,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -145,42 +144,6 @@ func logBytes(folder *rundir.Folder, names []string) (sum int64) {
 	return sum
 }
 
-// story writes a story, which may be nil.
-func (t *texter) story(told *story.Story) {
-	if told == nil {
-		return
-	}
-	t.printf("\n%s\n", t.paint(bold, "what happened"))
-	for _, e := range told.Events {
-		head, color := "  "+eventHead(told, e), ""
-		if slices.ContainsFunc(e.Facts, func(f story.Fact) bool { return f.Wrong }) {
-			color = red
-		}
-		for _, line := range wrap(plain.Clean(e.Text()), max(minStoryWidth, t.columns()-len(head))) {
-			t.printf("%s%s\n", head, t.paint(color, line))
-			head = strings.Repeat(" ", len(head))
-		}
-	}
-}
-
-// experiments writes what the examination of a run has shown.
-func (t *texter) experiments(found experiments.Summary) {
-	if len(found.Sentences) == 0 {
-		return
-	}
-	t.printf("\n%s\n", t.paint(bold, "experiments"))
-	for _, sentence := range found.Sentences {
-		t.paragraph("  ", "", sentence)
-	}
-	if found.Command != "" {
-		t.printf("  This command shows it in %s:\n", plain.Clean(found.Takes))
-		t.commandAfter("    ", found.Command)
-	}
-}
-
-// minStoryWidth is the number of columns that an event gets even on a very narrow terminal.
-const minStoryWidth = 10
-
 // pageStory is the story on the page.
 type pageStory struct {
 	story.Picture
@@ -190,9 +153,6 @@ type pageStory struct {
 	// Spared is set if the story omits what experiments have found unnecessary.
 	Spared bool
 }
-
-// Shared says what all anomalies of the story's kind have in common, or returns "".
-func (p *page) Shared() string { return joinUnits(p.account.shared) }
 
 // StoryFirst reports whether the story stands above the rows that answer the verdict. If the anomaly is documented or a
 // known bug, those rows have its cause, so they come first.

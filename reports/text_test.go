@@ -3,10 +3,10 @@ package reports
 import (
 	"bytes"
 	"flag"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -79,7 +79,7 @@ func TestTextReports(t *testing.T) {
 			}
 			var text, junit, summary, notes bytes.Buffer
 			for _, err := range []error{
-				Text(&text, r, h, TextOptions{Folder: "runs/latest"}), WriteAnnotations(&notes, r),
+				Text(&text, r, h, TextOptions{Folder: "runs/latest"}), WriteAnnotations(&notes, r, ""),
 				writeJUnit(&junit, Source{Results: r, History: h}),
 				writeSummary(&summary, Source{Results: r, History: h}),
 			} {
@@ -140,8 +140,11 @@ func TestBriefTextOfAValidRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for warnings, want := range map[int]string{0: "Faults that took effect: ", 1: "Warning: a traceback", 20: "18 more remarks"} {
-		s.Results.Warnings = slices.Repeat([]string{"a traceback"}, warnings)
+	for warnings, want := range map[int]string{0: "Faults that took effect: ", 1: "Warning: a traceback", 20: "Left out: 15 limits of this result (warning: 15)."} {
+		s.Results.Warnings = nil
+		for i := range warnings {
+			s.Results.Warnings = append(s.Results.Warnings, fmt.Sprint("a traceback in line ", i))
+		}
 		var b bytes.Buffer
 		if err := Text(&b, s.Results, s.History, TextOptions{Width: 80, Brief: true, Folder: "runs/x"}); err != nil {
 			t.Fatal(err)

@@ -7,16 +7,14 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 const (
-	witnessIndent = "   "
-	witnessGap    = "  "
-	wrongAnswer   = "← wrong answer"
-	textScale     = 36 // width of a witness's time line in characters
+	wrongAnswer = "← wrong answer"
+	textScale   = 36 // width of a witness's time line in characters
 	// A moment takes between these numbers of columns on the time line.
 	minStep, maxStep = 2, 6
 )
@@ -27,21 +25,24 @@ type witnessRow struct {
 	culprit               bool
 }
 
-// witness draws each operation with a bar from its invocation to its return. The bars show the order
+// bars draws each operation with a bar from its invocation to its return. The bars show the order
 // of invocations and returns, but not how much time is between them.
-func (t *texter) witness(w *witness, faults []rundir.Fault) {
+func (w *witness) bars(faults []rundir.Fault, s render.Screen) render.Document {
 	if len(w.spans) == 0 {
-		return
+		return nil
 	}
-	rows := witnessRows(w, textScale)
-	if lines := t.besideBars(rows); t.fit(lines) {
-		t.printf("%s\n", strings.Join(lines, "\n"))
-	} else {
-		t.aboveBars(witnessRows(w, min(textScale, t.o.Width/3)))
+	d := render.Document{besideBars(witnessRows(w, textScale))}
+	indented := render.Document{render.Section{Body: d}}.Lines(render.Screen{})
+	isTooWide := func(line string) bool { return utf8.RuneCountInString(line) >= s.Width }
+	if s.Width == 0 { // Markdown aligns the bars only in a block of code
+		d = render.Document{render.Code(d.Lines(s))}
+	} else if !s.Piped && slices.ContainsFunc(indented, isTooWide) {
+		d = aboveBars(witnessRows(w, min(textScale, s.Width/3)), s.Width)
 	}
 	for _, f := range activeDuring(faults, w.from, w.to) {
-		t.line(witnessIndent, dim, "during "+faultWords(f))
+		d = append(d, render.Paragraph("during "+faultWords(f)))
 	}
+	return d
 }
 
 // witnessRows returns the operations of w, with bars of about scale columns.
@@ -74,51 +75,38 @@ func witnessRows(w *witness, scale int) []witnessRow {
 			row.bar += strings.Repeat("═", max(1, column(s.held)-column(s.Return)))
 			row.times += ", held until " + clock(s.held)
 		}
-		row.bar = pad(row.bar, width)
+		row.bar = fmt.Sprintf("%-*s", width, row.bar)
 		rows = append(rows, row)
 	}
 	return rows
 }
 
+func (row witnessRow) mark() string {
+	if row.culprit {
+		return wrongAnswer
+	}
+	return ""
+}
+
 // besideBars returns one line for each operation.
-func (t *texter) besideBars(rows []witnessRow) []string {
-	var who, what, lines []string
+func besideBars(rows []witnessRow) render.Table {
+	t := render.Table{Unbroken: true}
 	for _, row := range rows {
-		who, what = append(who, row.who), append(what, row.what)
+		marks := []render.Cell{{Text: row.times, Tone: render.Soft}, {Text: row.mark(), Tone: render.Bad}}
+		t.Rows = append(t.Rows, append(render.Cells(row.who, row.what, row.bar), marks...))
 	}
-	for _, row := range rows {
-		cells := []string{pad(row.who, widest(who)), pad(row.what, widest(what)), row.bar, t.paint(dim, row.times)}
-		if row.culprit {
-			cells = append(cells, t.paint(red, wrongAnswer))
-		}
-		lines = append(lines, witnessIndent+strings.Join(cells, witnessGap))
-	}
-	return lines
+	return t
 }
 
 // aboveBars writes each operation above its bar, for terminals that are too narrow for one line.
-func (t *texter) aboveBars(rows []witnessRow) {
-	const barIndent = witnessIndent + witnessGap
+func aboveBars(rows []witnessRow, columns int) (d render.Document) {
+	const indent = "  "
 	for _, row := range rows {
-		text := row.who + ": " + row.what
-		if row.culprit {
-			text += " " + wrongAnswer
+		bar := render.Code{indent + row.bar + indent + row.times}
+		if utf8.RuneCountInString(indent+bar[0]) >= columns {
+			bar = render.Code{indent + row.bar, indent + row.times}
 		}
-		for _, line := range phrase.Wrap(text, t.columns()-len(witnessIndent)) {
-			t.printf("%s%s\n", witnessIndent, strings.Replace(line, wrongAnswer, t.paint(red, wrongAnswer), 1))
-		}
-		times := t.paint(dim, row.times)
-		if line := barIndent + row.bar + witnessGap + times; t.fit([]string{line}) {
-			t.printf("%s\n", line)
-			continue
-		}
-		t.printf("%s%s\n%[1]s%[3]s\n", barIndent, strings.TrimRight(row.bar, " "), times)
+		d = append(d, render.Paragraph(join(row.who+": "+row.what, row.mark())), bar)
 	}
-}
-
-// fit reports whether the lines are narrower than the terminal.
-func (t *texter) fit(lines []string) bool {
-	unpainted := strings.NewReplacer("\x1b["+dim+"m", "", "\x1b["+red+"m", "", "\x1b[0m", "")
-	tooWide := func(line string) bool { return utf8.RuneCountInString(unpainted.Replace(line)) >= t.o.Width }
-	return t.o.Width <= 0 || !slices.ContainsFunc(lines, tooWide)
+	return d
 }

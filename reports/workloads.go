@@ -99,16 +99,6 @@ func (x report) resultsFile(w shown) string {
 	return rundir.WorkloadDir(w.r.Workload) + "/" + rundir.ResultsFile
 }
 
-// ofAny returns the text of the first workload for which words has one, or "".
-func (x report) ofAny(words func(rundir.Results) string) string {
-	for _, w := range x.workloads {
-		if text := words(w.r); text != "" {
-			return text
-		}
-	}
-	return ""
-}
-
 // isRepeated reports whether a workload before the given one has the same anomaly. Each workload reports the anomalies
 // of the servers, such as a panic.
 func (x report) isRepeated(workload int, a rundir.Anomaly) bool {

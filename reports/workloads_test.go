@@ -78,8 +78,8 @@ func TestEachOutputShowsAllWorkloads(t *testing.T) {
 	outputs := outputsOf(t, f)
 	for name, wants := range map[string][]string{
 		"brief":            {"what happened", "calm   VALID", "stale  INVALID"},
-		"verbose":          {"Stale read on stock in stale", " in lossy\n", "checks of calm", "Settings: calm:ttl=1s.", "consistency of stale"},
-		rundir.SummaryFile: {"| calm | valid |", " in stale  \n", " in lossy  \n", "| check of calm |"},
+		"verbose":          {"Stale read on stock in stale", " in lossy\n", "checks of calm", "Settings: calm:ttl=1s\n", "consistency of stale"},
+		rundir.SummaryFile: {"| calm | 🟢 VALID |", " in stale\n", " in lossy\n", "<summary>Checks of calm"},
 		rundir.JUnitFile:   {`name="linear" classname="faultline.raft.calm"`, `name="linear" classname="faultline.raft.stale"`},
 		rundir.IndexFile:   {`id="workload-calm"`, "Workload lossy</h3>", "Workload stale</h3>", "in lossy</a>", "in stale</a>"},
 	} {

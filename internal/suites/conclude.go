@@ -1,9 +1,11 @@
 package suites
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/verdict"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
 )
@@ -75,7 +77,7 @@ func Sum(s Suite, outcomes []Outcome) Summary {
 			}
 		}
 		x = x.decided()
-		x.Failure = x.failure()
+		x.Failure, x.Limits = x.failure(), x.limits()
 		m.Cases = append(m.Cases, x)
 	}
 	return m
@@ -155,3 +157,15 @@ func (s State) Label() string {
 	}
 	return "UNKNOWN"
 }
+
+// Tone returns the colour of a state.
+func (s State) Tone() render.Tone {
+	tones := map[State]render.Tone{
+		Expected: render.Good, ExpectedFailure: render.Documented, Documented: render.Documented, Known: render.Known,
+		Unexpected: render.Bad, Undecided: render.Unsure,
+	}
+	return cmp.Or(tones[s], render.Soft)
+}
+
+// Badge returns the Label as a cell of a table.
+func (s State) Badge() render.Cell { return render.Cell{Text: s.Label(), Tone: s.Tone(), Badge: true} }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 // This file says what the suite of a deployment is going to test.
@@ -68,7 +69,7 @@ func (s Suite) WritePlan(w io.Writer) error {
 	var b bytes.Buffer
 	subject := s.survey.subject
 	for _, sentence := range slices.Concat(s.introduction(), subject.About.Notes) {
-		writeWrapped(&b, "", sentence)
+		b.WriteString(render.Document{render.Paragraph(sentence)}.Text(render.Log()))
 	}
 	fmt.Fprintln(&b, "\nNodes:")
 	for _, line := range subject.About.Nodes {

@@ -1,19 +1,12 @@
 package suites
 
 import (
-	"bytes"
 	"cmp"
-	"fmt"
-	"io"
-	"path/filepath"
 	"slices"
-	"strings"
-	"text/tabwriter"
 
 	"github.com/faultline-dev/faultline/clients/conffile"
-	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/suites/deployment"
-	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/rundir/experiments"
 )
@@ -156,67 +149,36 @@ func (m Summary) seenRisks() (all []deployment.Risk) {
 	return all
 }
 
-func (r situationRow) texts() (all []string) {
-	for _, c := range r.Cells {
-		all = append(all, plain.Clean(c.Text))
+// situations returns the table of a deployment and the notes below it, or nil for another suite.
+func (m Summary) situations() render.Document {
+	t := m.situationTable()
+	if t == nil {
+		return nil
 	}
-	return all
-}
-
-func (t *situationTable) writeText(b *bytes.Buffer) {
-	columns := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(columns, "\tsituation\t%s\n", strings.Join(t.Columns, "\t"))
+	table := render.Table{Head: slices.Concat([]string{"", "situation"}, t.Columns), Overflows: true, Class: "situations"}
+	var sections render.Document
 	for _, r := range t.Rows {
-		cells := r.texts()
-		if cells == nil {
-			cells = slices.Repeat([]string{"-"}, len(t.Columns))
+		cells := []render.Cell{r.State.Badge(), {Text: r.Name, Link: m.pageOf(r.Folder)}}
+		for i := range t.Columns {
+			switch {
+			case r.Cells == nil:
+				cells = append(cells, render.Cell{Text: "-"})
+			case r.Cells[i].Bad:
+				cells = append(cells, render.Cell{Text: r.Cells[i].Text, Tone: render.Bad, Link: m.storyOf(r.Folder, r.Cells[i].Workload)})
+			default:
+				cells = append(cells, render.Cell{Text: r.Cells[i].Text})
+			}
 		}
-		fmt.Fprintf(columns, "%s\t%s\t%s\n", r.Label(), r.Name, strings.Join(cells, "\t"))
-	}
-	_ = columns.Flush() // a buffer takes all
-	writeWrapped(b, "", t.Legend)
-	for _, r := range t.Rows {
+		table.Rows = append(table.Rows, cells)
 		notes := r.Notes()
 		if r.isImpossible {
 			notes = []string{r.Untested}
 		}
-		if len(notes) == 0 {
-			continue
+		body := paragraphs(notes)
+		if body != nil && r.State != Expected {
+			body = append(body, reportPath(r.Folder, m.pageOf(r.Folder)))
 		}
-		fmt.Fprintf(b, "\n%s  %s\n", r.Label(), r.Name)
-		for _, note := range notes {
-			writeWrapped(b, "  ", note)
-		}
-		if r.Folder != "" && r.State != Expected {
-			fmt.Fprintf(b, "  Report: %s\n", plain.Clean(filepath.Join(r.Folder, rundir.IndexFile)))
-		}
+		sections = append(sections, render.Section{Word: r.Label(), Tone: r.State.Tone(), Title: r.Name, Body: body})
 	}
-	if t.Accept != "" {
-		fmt.Fprintf(b, "\n%s\n", plain.Clean(t.Accept))
-	}
-}
-
-func writeWrapped(w io.Writer, indent, text string) {
-	fmt.Fprintln(w, strings.Join(phrase.Hang(indent, plain.Clean(text), textWidth), "\n"))
-}
-
-// writeMarkdown writes nothing if t is nil.
-func (t *situationTable) writeMarkdown(b *bytes.Buffer) {
-	if t == nil {
-		return
-	}
-	fmt.Fprintf(b, "| result | situation | %s | cause and advice |\n|%s\n", strings.Join(t.Columns, " | "), strings.Repeat("---|", len(t.Columns)+3))
-	for _, r := range t.Rows {
-		cells, notes := make([]string, len(t.Columns)), r.allNotes()
-		for i, c := range r.Cells {
-			if cells[i] = plain.Markdown(c.Text); c.Bad {
-				cells[i] = "**" + cells[i] + "**"
-			}
-		}
-		for i := range notes {
-			notes[i] = plain.Markdown(notes[i])
-		}
-		fmt.Fprintf(b, "| %s | %s | %s | %s |\n", r.Label(), r.Name, strings.Join(cells, " | "), strings.Join(notes, "<br>"))
-	}
-	fmt.Fprintf(b, "\n%s\n\n", plain.Markdown(strings.TrimSpace(t.Legend+" "+t.Accept)))
+	return render.Document{table, render.Paragraph(t.Legend), sections, render.Gap{}, render.Paragraph(t.Accept)}
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/reports"
-	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -21,13 +21,16 @@ type Failure struct {
 	Folder string
 }
 
-// Lines returns the failure as text, with the path of the run's report. A width of 0 wraps no line.
-func (f Failure) Lines(width int) []string {
-	lines := f.Failure.Lines(width)
-	if f.Folder == "" {
-		return lines
+// document returns the failure with the run's report, whose address on the page is link.
+func (f Failure) document(link string) render.Document {
+	return append(f.Document(), reportPath(f.Folder, link))
+}
+
+func reportPath(folder, link string) render.Path {
+	if folder == "" {
+		return render.Path{}
 	}
-	return append(lines, "Report: "+plain.Clean(filepath.Join(f.Folder, rundir.IndexFile)))
+	return render.Path{Label: "Report", Text: filepath.Join(folder, rundir.IndexFile), Link: link}
 }
 
 // failure describes a case that has not passed. It returns nil if the case has passed or was not run.
@@ -45,13 +48,13 @@ func (c CaseSummary) failure() *Failure {
 	switch {
 	case o.State == Untested && c.Expect.acceptance != nil:
 		f.Sentence = withShortLogs(f.Sentence)
-		f.Advice = "If your settings have caused this error, correct them. Otherwise try \"faultline doctor\"."
+		f.Advice = "If your settings have caused this error, correct them. Otherwise try `faultline doctor`."
 	case o.State == Undecided && c.Expect.acceptance != nil:
 		f.Advice = "Repeat the situation with --case on an idle machine. If it stays unknown, read the clients' errors in its report."
 	case c.Expect.acceptance != nil:
 		f.Advice = "The notes below the table of situations say what helps. To accept the risk, use --known."
 	case o.State == Untested:
-		f.Advice = "Remove the cause of this error. The command \"faultline doctor\" checks what this machine needs."
+		f.Advice = "Remove the cause of this error. The command `faultline doctor` checks what this machine needs."
 	case o.State == Undecided && c.Expect.fits(o.Results) && c.Expect.lacksCheck(o.Results):
 		f.Advice = "Give the case the setting that its promise is about, or remove the option that has replaced it."
 	case o.State == Undecided && o.hasFailedAlike(c.Expect):
@@ -95,16 +98,18 @@ func (o Outcome) source() reports.Source {
 	return s
 }
 
-// failureLines returns at least one line about a case that has not passed.
-func (c CaseSummary) failureLines() []string {
-	lines := []string{c.Result()}
+// problem returns a sentence about a case that has not passed, and what follows that sentence.
+func (c CaseSummary) problem() (sentence string, rest render.Document) {
+	sentence = c.Result()
 	if c.Failure != nil {
-		lines = c.Failure.Lines(0)
+		f := *c.Failure
+		sentence, f.Sentence = f.Sentence, ""
+		rest = f.document("")
 	}
 	if c.State == Known { // JUnit and annotations have no such level of their own
-		lines[0] = Known.Label() + ": " + lines[0]
+		sentence = Known.Label() + ": " + sentence
 	}
-	return lines
+	return sentence, rest
 }
 
 // withShortLogs returns an error of nodes in one line. Of each log it keeps the end, where a server rejects a setting.

@@ -1,14 +1,10 @@
 package suites
 
 import (
-	"bytes"
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/faultline-dev/faultline/internal/base/grid"
-	"github.com/faultline-dev/faultline/internal/base/phrase"
-	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 // The labels and three cells with their gaps fill 99 columns of a terminal. Further workloads get further lines.
@@ -16,22 +12,25 @@ const (
 	labelWidth   = len("Porcupine")
 	cellWidth    = 28
 	cellsPerLine = 3
-	gridWidth    = labelWidth + cellsPerLine*(len(grid.Gap)+cellWidth)
 )
 
-// writeText writes each row under its title, with the texts of its cells side by side.
-func (g *Grid) writeText(b *bytes.Buffer) {
+// forTerminal has each row under its title, with the texts of its cells side by side. g may be nil.
+func (g *Grid) forTerminal() (d render.Document) {
+	if g == nil {
+		return nil
+	}
 	widths := append([]int{labelWidth}, slices.Repeat([]int{cellWidth}, cellsPerLine)...)
 	for _, row := range g.Rows {
-		fmt.Fprintf(b, "%s\n", strings.Join(wrapCell(row.Title, gridWidth), "\n"))
+		d = append(d, render.Gap{}, render.Paragraph(row.Title))
 		for cells := range slices.Chunk(row.Cells, cellsPerLine) {
-			fmt.Fprintf(b, "%s\n\n", strings.Join(grid.Wrapped(sideBySide(cells), widths, wrapCell), "\n"))
+			d = append(d, render.Table{Rows: sideBySide(cells), Widths: widths}, render.Gap{})
 		}
 	}
+	return d
 }
 
 // sideBySide returns a row with the states of some cells, and a row for each text that any of them has.
-func sideBySide(cells []*Cell) [][]string {
+func sideBySide(cells []*Cell) (all [][]render.Cell) {
 	rows := [][]string{{""}}
 	for _, fact := range (Cell{}).facts() {
 		rows = append(rows, []string{fact[0]})
@@ -48,37 +47,31 @@ func sideBySide(cells []*Cell) [][]string {
 			rows[i+1] = append(rows[i+1], fact[1])
 		}
 	}
-	return slices.DeleteFunc(rows, func(row []string) bool { return strings.Join(row[1:], "") == "" })
-}
-
-// wrapCell breaks a text into lines, and shortens the words that are too long for one.
-func wrapCell(text string, width int) []string {
-	lines := phrase.Wrap(plain.Clean(text), width)
-	for i := range lines {
-		lines[i] = plain.Clip(lines[i], width)
-	}
-	return lines
-}
-
-func (g *Grid) writeMarkdown(b *bytes.Buffer) {
-	b.WriteString("| system |")
-	for _, workload := range g.Columns {
-		fmt.Fprintf(b, " %s |", plain.Markdown(workload))
-	}
-	b.WriteString("\n" + strings.Repeat("|---", len(g.Columns)+1) + "|\n")
-	for _, row := range g.Rows {
-		fmt.Fprintf(b, "| %s |", plain.Markdown(row.Title))
-		for _, cell := range row.Cells {
-			var lines []string
-			if cell != nil {
-				lines = append(lines, markedLabel(cell.State))
-				for _, line := range cell.Lines() {
-					lines = append(lines, plain.Markdown(line))
-				}
-			}
-			fmt.Fprintf(b, " %s |", strings.Join(lines, "<br>"))
+	for _, row := range rows {
+		if strings.Join(row[1:], "") != "" {
+			all = append(all, render.Cells(row...))
 		}
-		b.WriteByte('\n')
 	}
-	b.WriteByte('\n')
+	return all
+}
+
+// table has a row for each system, and a column for each workload. g may be nil.
+func (g *Grid) table() (t render.Table) {
+	if g == nil {
+		return t
+	}
+	t.Head = append([]string{"system"}, g.Columns...)
+	for _, row := range g.Rows {
+		cells := render.Cells(row.Title)
+		for _, cell := range row.Cells {
+			shown := render.Cell{}
+			if cell != nil {
+				shown = cell.State.Badge()
+				shown.Notes = render.Cells(cell.Lines()...)
+			}
+			cells = append(cells, shown)
+		}
+		t.Rows = append(t.Rows, cells)
+	}
+	return t
 }

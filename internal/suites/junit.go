@@ -3,75 +3,64 @@ package suites
 import (
 	"fmt"
 	"io"
-	"strings"
-	"time"
 
-	"github.com/faultline-dev/faultline/reports/junit"
-	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 // WriteJUnit writes summaries as JUnit XML, with a suite for each summary and a test case for each
 // case. Unexpected results are failures. Cases that could not be tested, have an unknown verdict or
 // were not run are errors. A Documented or Known case is skipped, as other tools mark a failure that they expect.
 func WriteJUnit(w io.Writer, summaries ...Summary) error {
-	var all []junit.Suite
+	var all []render.TestSuite
 	for _, m := range summaries {
-		all = append(all, m.junit())
+		s := render.TestSuite{Name: m.Suite.Name, Out: render.Document{m.warnings()}}
+		for _, c := range m.Cases {
+			parts := []CaseSummary{c}
+			if c.isSplit() {
+				parts = c.byWorkload()
+			}
+			for _, part := range parts {
+				part.Limits = c.Limits // each names its workload, unless it concerns all
+				x := part.testCase("faultline." + m.Suite.Name)
+				s.Cases, s.Took = append(s.Cases, x), s.Took+x.Took
+			}
+		}
+		all = append(all, s)
 	}
-	return junit.Write(w, "faultline", all)
+	return render.WriteJUnit(w, "faultline", all...)
 }
 
-func (m Summary) junit() junit.Suite {
-	s := junit.Suite{Name: plain.Clean(m.Suite.Name), Out: printableLines(m.warnings())}
-	total := time.Duration(0)
-	for _, c := range m.counted() {
-		x, took := c.junit(s.Name)
-		total += took
-		s.Add(x)
-	}
-	s.Time = junit.Seconds(total)
-	return s
-}
-
-func (c CaseSummary) junit(suite string) (junit.Case, time.Duration) {
-	x := junit.Case{Name: plain.Clean(c.Name), Class: "faultline." + suite}
-	took := time.Duration(0)
-	out := c.warnings()
+func (c CaseSummary) testCase(class string) render.TestCase {
+	x := render.TestCase{Name: c.Name, Class: class, Type: string(c.State)}
+	var runs render.Code
 	for _, o := range c.Runs {
 		for _, t := range o.Tries {
-			took += t.Took
-			out = append(out, fmt.Sprintf("seed %d %s %s", o.Seed, t, t.Folder))
+			x.Took += t.Took
+			runs = append(runs, fmt.Sprintf("seed %d %s %s", o.Seed, t, t.Folder))
 		}
-		took += o.Took
-		out = append(out, fmt.Sprintf("%s seed %d %s %s", c.labelOf(o), o.Seed, o.Results.Verdict, o.Folder))
+		x.Took += o.Took
+		runs = append(runs, fmt.Sprintf("%s seed %d %s %s", c.labelOf(o), o.Seed, o.Results.Verdict, o.Folder))
 	}
-	lines, facts := c.failureLines(), c.porcupineNotes()
+	sentence, rest := c.problem()
+	facts := render.Code(c.porcupineNotes())
 	if c.Expect.Documented {
 		cell := c.cell()
-		facts = cell.Lines()
-		lines = append([]string{cell.State.Label() + ": " + cell.Outcome}, facts...)
+		sentence, facts = cell.State.Label()+": "+cell.Outcome, cell.Lines()
+		rest = render.Document{facts}
 		if c.Failure != nil {
-			lines = append(lines, c.Failure.Lines(0)...)
+			rest = append(rest, c.Failure.document(""))
 		}
 	}
-	x.Time, x.Out = junit.Seconds(took), printableLines(append(out, facts...))
-	problem := &junit.Problem{Message: plain.Clean(lines[0]), Type: string(c.State), Text: printableLines(lines)}
+	x.Message, x.Body = sentence, render.Document{render.Paragraph(sentence), rest}
+	x.Out = render.Document{c.Limits.Within(fileLimitLines, render.Screen{}, whereLimitsAre), runs, facts}
 	switch c.State {
 	case Expected, ExpectedFailure, Waiting, Running:
 	case Documented, Known:
-		x.Skipped = problem
+		x.Problem = render.Skipped
 	case Unexpected:
-		x.Failure = problem
+		x.Problem = render.Failure
 	case Undecided, Untested, Skipped:
-		x.Error = problem
+		x.Problem = render.Error
 	}
-	return x, took
-}
-
-func printableLines(lines []string) string {
-	var b strings.Builder
-	for _, l := range lines {
-		b.WriteString(plain.Clean(l) + "\n")
-	}
-	return b.String()
+	return x
 }

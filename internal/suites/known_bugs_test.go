@@ -1,7 +1,6 @@
 package suites
 
 import (
-	"bytes"
 	"errors"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/anomaly"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -116,9 +116,8 @@ func TestAResumedRunWithAKnownBugIsKnown(t *testing.T) {
 func TestAComparisonListsOnlyTheCasesThatItsTableDoesNotDescribe(t *testing.T) {
 	t.Parallel()
 	s := read(t, "{name: s, compare: true, defaults: {nemesis: partition}, runs: [{name: quiet}, {name: loud}]}")
-	var text bytes.Buffer
-	Sum(s, []Outcome{{Case: 0, State: Expected}, {Case: 1, State: Undecided}}).writeCases(&text)
-	if got := text.String(); strings.Contains(got, "quiet") || !strings.Contains(got, "loud") {
+	table := Sum(s, []Outcome{{Case: 0, State: Expected}, {Case: 1, State: Undecided}}).caseTable(s.Compare)
+	if got := (render.Document{table}).Text(render.Log()); strings.Contains(got, "quiet") || !strings.Contains(got, "loud") {
 		t.Errorf("got:\n%s", got)
 	}
 }

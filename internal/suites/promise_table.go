@@ -1,15 +1,11 @@
 package suites
 
 import (
-	"bytes"
-	"fmt"
 	"slices"
-	"strings"
-	"text/tabwriter"
+	"strconv"
 
 	"github.com/faultline-dev/faultline/checker/cause/way"
-	"github.com/faultline-dev/faultline/internal/base/phrase"
-	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 // The cells of the table of promises.
@@ -30,6 +26,8 @@ const (
 	failedLegend  = " FAIL: a run broke the promise, and this event occurred in that run's story or case."
 	knownLegend   = " KNOWN: a known bug that the suite allows has broken the promise across this event."
 	partialLegend = " PARTIAL: the suite ended before all cases of the promise had run."
+	timesLegend   = " A number says how often the event occurred while the promise was being tested. " +
+		"A bug with a narrow window can survive a few tries."
 )
 
 // A promiseTable says across which ways a suite has tested each promise.
@@ -57,9 +55,6 @@ type promiseCell struct {
 
 // Failed reports whether the cell is red.
 func (c promiseCell) Failed() bool { return c.Text == failed }
-
-// Known reports whether a known bug has broken the promise across the cell's way.
-func (c promiseCell) Known() bool { return c.Text == known }
 
 // promiseTable returns nil for a suite without promises.
 func (m Summary) promiseTable() *promiseTable {
@@ -226,41 +221,29 @@ func cellOf(name string, ways []way.Tested) promiseCell {
 	return cell
 }
 
-// texts returns the cells of a row. Those in which the promise was broken get the label of their state.
-func (row promiseRow) texts(label func(State) string) (all []string) {
-	for _, c := range row.Cells {
-		if c.Failed() {
-			c.Text = label(Unexpected)
-		} else if c.Known() {
-			c.Text = label(Known)
+// document returns the table with its legend. t may be nil. A terminal has no room for the texts of the promises and
+// for counts. page returns the address of a run's report.
+func (t *promiseTable) document(isShort bool, page func(folder string) string) render.Document {
+	if t == nil {
+		return nil
+	}
+	table := render.Table{Head: slices.Concat([]string{"", "promise"}, t.Ways), Overflows: true, Class: "promises"}
+	for _, row := range t.Rows {
+		cells := []render.Cell{{Text: row.Label, Tone: row.State.Tone(), Badge: true, Link: page(row.Folder)}, {Text: row.Name}}
+		if !isShort {
+			cells[1] = render.Cell{Text: row.Name + ": " + row.Text, Link: row.Source}
 		}
-		all = append(all, c.Text)
+		for _, c := range row.Cells {
+			cell := render.Cell{Text: c.Text, Tone: map[string]render.Tone{failed: render.Bad, known: render.Known}[c.Text], Link: page(c.Folder)}
+			if c.Times > 0 && !isShort {
+				cell.Notes = []render.Cell{{Text: strconv.Itoa(c.Times) + "×", Tone: render.Soft}}
+			}
+			cells = append(cells, cell)
+		}
+		table.Rows = append(table.Rows, cells)
 	}
-	return all
-}
-
-func (t *promiseTable) writeText(b *bytes.Buffer) {
-	if t == nil {
-		return
+	if isShort {
+		return render.Document{render.Gap{}, table, render.Paragraph(t.Legend)}
 	}
-	columns := tabwriter.NewWriter(b, 0, 0, 1, ' ', 0)
-	fmt.Fprintf(columns, "\n\t promise\t%s\n", strings.Join(t.Ways, "\t"))
-	for _, row := range t.Rows {
-		fmt.Fprintf(columns, "%s\t %s\t%s\n", row.Label, plain.Clean(row.Name), strings.Join(row.texts(State.Label), "\t"))
-	}
-	_ = columns.Flush() // a buffer takes everything
-	fmt.Fprintln(b, strings.Join(phrase.Wrap(t.Legend, textWidth), "\n"))
-}
-
-func (t *promiseTable) writeMarkdown(b *bytes.Buffer) {
-	if t == nil {
-		return
-	}
-	fmt.Fprintf(b, "| result | promise | %s |\n", strings.Join(t.Ways, " | "))
-	fmt.Fprintf(b, "|---|---|%s\n", strings.Repeat("---|", len(t.Ways)))
-	for _, row := range t.Rows {
-		label := strings.Replace(markedLabel(row.State), row.State.Label(), row.Label, 1)
-		fmt.Fprintf(b, "| %s | %s | %s |\n", label, plain.Markdown(row.Text), strings.Join(row.texts(markedLabel), " | "))
-	}
-	fmt.Fprintf(b, "\n%s\n\n", t.Legend)
+	return render.Document{table, render.Paragraph(t.Legend + timesLegend)}
 }

@@ -53,7 +53,12 @@ func summaryWithPromises(t *testing.T, r rundir.Results) Summary {
 
 func rowsOf(m Summary) (rows []string) {
 	for _, row := range m.promiseTable().Rows {
-		tested := slices.DeleteFunc(row.texts(State.Label), func(cell string) bool { return cell == notTested })
+		var tested []string
+		for _, cell := range row.Cells {
+			if cell.Text != notTested {
+				tested = append(tested, cell.Text)
+			}
+		}
 		rows = append(rows, strings.TrimSpace(row.Label+" "+strings.Join(tested, " ")))
 	}
 	return rows

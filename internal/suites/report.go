@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/fileformat"
 	"github.com/faultline-dev/faultline/internal/run/spec"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 // Report is the summary of a suite in machine-readable form. The file suite.json contains a Report,
@@ -41,6 +42,8 @@ type CaseReport struct {
 	KnownBugs []string `json:"known_bugs,omitempty"`
 	// Workloads has the result of each workload, if the case expects documented behaviour.
 	Workloads []Cell `json:"workloads,omitempty"`
+	// Limits has what limits the verdicts of the runs.
+	Limits render.Statements `json:"limits,omitempty"`
 }
 
 // RunReport is the part of a CaseReport about one run.
@@ -106,7 +109,7 @@ func (m Summary) Report() Report {
 	r := Report{cmp.Or(m.Suite.Part, "1/1"), m.Suite.Name, m.State(), m.Seed, []CaseReport{}, m.situationTable().report(), fileformat.SuiteReport}
 	for _, c := range m.Cases {
 		test := spec.WithoutSeed(c.Test)
-		k := CaseReport{c.Name, test, c.State, c.Expect.String(), c.Met, c.Need, c.Of, []RunReport{}, c.allowedBugs(), nil}
+		k := CaseReport{c.Name, test, c.State, c.Expect.String(), c.Met, c.Need, c.Of, []RunReport{}, c.allowedBugs(), nil, c.Limits}
 		if c.Expect.Documented {
 			k.Workloads = c.cells()
 		}

@@ -13,7 +13,9 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/suites/deployment"
 	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -43,6 +45,8 @@ type CaseSummary struct {
 	Runs  []Outcome
 	// Failure is nil if the case has passed, or was not run.
 	Failure *Failure
+	// Limits has all that limits the verdicts of the runs.
+	Limits render.Statements
 
 	// isPart is set if the summary covers only one of the workloads of its case. See byWorkload.
 	isPart bool
@@ -190,6 +194,39 @@ func (c CaseSummary) notes() (all []string) {
 		all = append(all, t.String())
 	}
 	return append(slices.Compact(all), c.excusedBugs()...)
+}
+
+// limits returns what limits the verdicts of the runs of a case.
+func (c CaseSummary) limits() (all render.Statements) {
+	for _, o := range c.Runs {
+		if o.State == Skipped { // it has no verdict to limit
+			continue
+		}
+		for _, s := range reports.Limits(o.Results, o.Folder) {
+			if c.Expect.acceptance != nil {
+				s.Text = deployment.WithoutRemedies(s.Text)
+			}
+			all = append(all, s)
+		}
+	}
+	return all.Grouped()
+}
+
+// limits returns what a reader must know before trusting the result of the suite.
+func (m Summary) limits() render.Statements {
+	all := m.warnings()
+	for _, c := range m.Cases {
+		all = append(all, c.Limits.About(c.Name)...)
+	}
+	return all.Grouped()
+}
+
+// warnings returns those about the suite's file or deployment.
+func (m Summary) warnings() (all render.Statements) {
+	for _, text := range m.Suite.Warnings {
+		all = append(all, render.Statement{Kind: render.Warning, Rank: render.Limit, Text: text})
+	}
+	return all
 }
 
 // labelOf returns the label of one run. If the case may pass without this run, another result is only a miss.

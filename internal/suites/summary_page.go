@@ -8,14 +8,20 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 //go:embed assets/summary.html.tmpl
 var summaryTemplate string
 
 // runLink is the mark of one run on the page. Link is "" for a run without a folder.
-type runLink struct{ Link, Label, Class, Title string }
+type runLink struct {
+	Link, Label string
+	Class       render.Tone
+	Title       string
+}
 
 // WriteHTML writes the summary as one HTML page that needs no other file. It begins with the grid or the comparison,
 // goes on with the failures and all cases, and holds the reports of the runs.
@@ -34,7 +40,7 @@ func (m Summary) WriteHTML(w io.Writer) error {
 		return fmt.Errorf("the summary's template: %w", err)
 	}
 	style := template.CSS(reports.Style()) //nolint:gosec // our own file
-	data := map[string]any{"M": m, "Failed": m.failed(), "Warnings": m.warnings(), "Style": style, "Reports": section}
+	data := map[string]any{"M": m, "Style": style, "Reports": section}
 	if !m.Suite.Compare {
 		return t.Execute(w, data)
 	}
@@ -49,17 +55,23 @@ func (m Summary) WriteHTML(w io.Writer) error {
 
 func (m Summary) pageFunctions() template.FuncMap {
 	return template.FuncMap{
-		"class": classOf, "meaning": meaningOf, "notes": CaseSummary.notes, "warnings": CaseSummary.warnings,
-		"setup": m.setupLines, "grid": m.gridPage, "promises": m.promiseTable, "situations": m.situationTable,
-		"page": m.pageOf, "runs": m.runLinks, "drawing": m.drawingOf, "story": m.storyOf, "telling": CaseSummary.tellingFolder,
+		"class": State.Tone, "meaning": meaningOf, "notes": CaseSummary.notes, "setup": m.setupLines, "grid": m.gridPage,
+		"page": m.pageOf, "runs": m.runLinks, "drawing": m.drawingOf, "telling": CaseSummary.tellingFolder,
+		"situations": m.situations().HTML, "failures": m.failures(m.failed()).HTML, "limits": m.pageLimits().HTML,
+		"promises":    m.promiseTable().document(false, m.pageOf).HTML,
 		"cellPage":    func(c *Cell) string { return m.addressOf(c.report()) },
 		"cellDrawing": func(c *Cell) string { return m.drawingIn(c.report()) },
 	}
 }
 
-// classOf returns the CSS class that gives a state its colour.
-func classOf(s State) string {
-	return map[State]string{Expected: "valid", ExpectedFailure: "unknown", Documented: "documented", Known: "unknown", Unexpected: "invalid", Undecided: "unknown"}[s]
+// pageLimits shows the limits that a terminal shows, and folds the others.
+func (m Summary) pageLimits() render.Document {
+	all := m.limits()
+	leftOut, first := all.Within(textLimitLines, render.Screen{}, "").Split(render.LeftOut)
+	if leftOut == nil {
+		return render.Document{all}
+	}
+	return render.Document{first, render.Section{Title: "All " + phrase.Plural(len(all), "limit"), Body: render.Document{all}, Folded: true}}
 }
 
 func (m Summary) runLinks(c CaseSummary) (links []runLink) {
@@ -67,10 +79,10 @@ func (m Summary) runLinks(c CaseSummary) (links []runLink) {
 	for _, o := range c.Runs {
 		for _, t := range o.Tries {
 			title := fmt.Sprintf("seed %d, %s, %s", o.Seed, t, t.Took.Round(precision))
-			links = append(links, runLink{m.pageOf(t.Folder), marks()[Undecided], classOf(Undecided), title})
+			links = append(links, runLink{m.pageOf(t.Folder), marks()[Undecided], Undecided.Tone(), title})
 		}
 		title := fmt.Sprintf("%s: seed %d, %s, %s", c.labelOf(o), o.Seed, o.Results.Verdict, o.Took.Round(precision))
-		links = append(links, runLink{m.pageOf(o.Folder), marks()[o.State], classOf(o.State), title})
+		links = append(links, runLink{m.pageOf(o.Folder), marks()[o.State], o.State.Tone(), title})
 	}
 	return links
 }

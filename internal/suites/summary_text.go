@@ -2,155 +2,124 @@ package suites
 
 import (
 	"bytes"
-	"fmt"
+	"errors"
 	"io"
 	"slices"
 	"strings"
 
-	"github.com/faultline-dev/faultline/internal/base/grid"
-	"github.com/faultline-dev/faultline/internal/base/phrase"
-	"github.com/faultline-dev/faultline/reports"
-	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
-// textWidth is the number of columns at which sentences wrap, as in the output of a run.
-const textWidth = 95
+const (
+	// textLimitLines keeps the table of the cases and the result of a suite on one screen with its limits.
+	textLimitLines = 8
+	// fileLimitLines is the most limits in Markdown, and in a case of JUnit XML. A suite can have thousands of runs.
+	fileLimitLines = 50
+	whereLimitsAre = "The suite's page has them all."
+)
 
 // WriteText writes the summary for the terminal: a line for each case, the failures, and last the result.
 func (m Summary) WriteText(w io.Writer) error {
-	var b bytes.Buffer
+	var overview render.Document
 	failed, g := m.failed(), m.Grid()
-	if table := m.situationTable(); table != nil { // it says what the failed cases have lost
-		table.writeText(&b)
+	switch {
+	case m.Suite.survey != nil: // its table says what the failed cases have lost
+		overview = m.situations()
 		failed = slices.DeleteFunc(failed, func(c CaseSummary) bool { return c.State != Untested })
-	} else if g == nil {
-		m.writeCases(&b)
-		m.promiseTable().writeText(&b)
-	} else {
-		m.writeNotes(&b)
+	case g == nil:
+		overview = render.Document{m.caseTable(m.Suite.Compare), m.promiseTable().document(true, m.pageOf)}
+	default:
+		overview = m.gridNotes()
 	}
-	for i, c := range failed {
-		fmt.Fprintf(&b, "\n%s  %s\n", c.State.Label(), plain.Clean(c.Name))
-		f := *c.Failure
-		if i > 0 { // the first story must not scroll away; the page has all of them
-			f.Failure = reports.Failure{
-				Sentence: f.Sentence, Repeat: f.Repeat, Experiments: f.Experiments, Smallest: f.Smallest, Takes: f.Takes,
-			}
-		}
-		for _, line := range f.Lines(textWidth) {
-			fmt.Fprintf(&b, "  %s\n", line)
-		}
+	for i := 1; i < len(failed); i++ { // the first story must not scroll away; the page has all of them
+		f := *failed[i].Failure
+		f.Story, f.Statements, f.Advice = nil, nil, ""
+		failed[i].Failure = &f
 	}
-	if len(failed) > 0 || len(m.Suite.promises) > 0 || m.Suite.survey != nil {
-		b.WriteByte('\n')
+	if len(m.Suite.promises) > 0 || m.Suite.survey != nil {
+		overview = append(overview, render.Gap{})
 	}
-	for _, line := range m.setupLines() {
-		if g != nil { // several systems have several images
-			writeWrapped(&b, "", line)
-		} else {
-			fmt.Fprintln(&b, plain.Clean(line))
-		}
+	d := render.Document{overview, m.failures(failed), paragraphs(m.setupLines()), m.shortLimits(), g.forTerminal()}
+	if text := m.answerText(); text != "" {
+		d = append(d, render.Code(strings.Split(text, "\n")))
 	}
-	if note := m.overloadNote(); note != "" && !m.Suite.Compare { // a comparison has its own note
-		fmt.Fprintln(&b, strings.Join(phrase.Wrap(note, textWidth), "\n"))
-	}
-	if g != nil {
-		b.WriteByte('\n')
-		g.writeText(&b)
-	}
-	fmt.Fprintf(&b, "%s%s  %s\n", m.answerText(), m.State().Label(), plain.Clean(m.Sentence()))
-	_, err := io.WriteString(w, plain.NoCommands(b.String()))
-	return err
-}
-
-// WriteOverview repeats the result of each suite, and why its cases have not passed. It ends the output of several
-// suites, which would otherwise end with PASS whenever the last one passes.
-func WriteOverview(w io.Writer, sums ...Summary) error {
-	var rows [][]string
-	for _, m := range sums {
-		rows = append(rows, []string{m.State().Label(), plain.Clean(m.Sentence())})
-	}
-	var b bytes.Buffer
-	b.WriteString("\nSuites that ran:\n")
-	for i, line := range grid.Lines(rows) {
-		fmt.Fprintln(&b, line)
-		for _, c := range sums[i].failed() {
-			writeWrapped(&b, "    ", c.Name+": "+c.Failure.Sentence)
-		}
-	}
-	_, err := io.WriteString(w, plain.NoCommands(b.String()))
-	return err
-}
-
-// writeCases writes a line for each case, with its notes.
-// The table of a comparison says what its cases have shown, so it gets lines only for those with more to say.
-func (m Summary) writeCases(b *bytes.Buffer) {
-	cases := m.Cases
-	if m.Suite.Compare {
-		cases = slices.DeleteFunc(slices.Clone(cases), func(c CaseSummary) bool { return c.State == Expected && c.declined == nil })
-	}
-	var rows [][]string
-	for _, c := range cases {
-		rows = append(rows, []string{c.Shown().Label(), plain.Clean(c.Name), plain.Clean(c.Result())})
-	}
-	lines := grid.Lines(rows)
-	for i, c := range cases {
-		fmt.Fprintln(b, lines[i])
-		notes := slices.Concat(c.porcupineNotes(), c.declined, c.excusedBugs(), c.damageBeyondPromise())
-		for _, t := range c.Tries() {
-			notes = append(notes, t.String()+" "+t.Folder)
-		}
-		for _, note := range notes {
-			writeWrapped(b, "    ", note)
-		}
-	}
-}
-
-// writeNotes writes those notes of the cases that the cells of a grid do not have.
-func (m Summary) writeNotes(b *bytes.Buffer) {
-	for _, c := range m.Cases {
-		for _, note := range slices.Concat(c.declined, c.excusedBugs()) {
-			writeWrapped(b, "", c.Name+": "+note)
-		}
-	}
+	return append(d, m.verdict()).WriteText(w, render.Log())
 }
 
 // WriteMarkdown writes the summary as Markdown, for the summary page of a CI job. Failures come first.
 func (m Summary) WriteMarkdown(w io.Writer) error {
-	var b bytes.Buffer
-	fmt.Fprintf(&b, "## %s %s\n\n", markedLabel(m.State()), plain.Markdown(m.Sentence()))
-	if g := m.Grid(); g != nil {
-		g.writeMarkdown(&b)
+	d := render.Document{
+		m.verdict(), m.Grid().table(), paragraphs(m.setupLines()), m.situations(), m.failures(m.failed()),
+		render.Section{Title: limitsTitle, Body: render.Document{m.limits().Within(fileLimitLines, render.Screen{}, whereLimitsAre)}},
 	}
-	for _, line := range m.setupLines() {
-		fmt.Fprintf(&b, "%s\n\n", plain.Markdown(line))
-	}
-	m.situationTable().writeMarkdown(&b)
-	for _, c := range m.failed() {
-		fmt.Fprintf(&b, "### %s %s\n\n%s\n", c.State.Label(), plain.Markdown(c.Name), c.Failure.Markdown())
-	}
-	for _, warning := range m.warnings() {
-		if !m.Suite.Compare || warning != m.overloadNote() {
-			fmt.Fprintf(&b, "%s\n\n", plain.Markdown(warning))
+	var answer bytes.Buffer
+	m.writeAnswer(&answer)
+	rest := render.Document{m.promiseTable().document(false, m.pageOf), m.caseTable(false)}
+	err := d.WriteMarkdown(w)
+	_, answerErr := answer.WriteTo(w)
+	return errors.Join(err, answerErr, rest.WriteMarkdown(w))
+}
+
+const limitsTitle = "Limits of this result"
+
+// WriteOverview repeats the result of each suite, and why its cases have not passed. It ends the output of several
+// suites, which would otherwise end with PASS whenever the last one passes.
+func WriteOverview(w io.Writer, sums ...Summary) error {
+	t := render.Table{Unbroken: true}
+	for _, m := range sums {
+		result := render.Cell{Text: m.Sentence()}
+		for _, c := range m.failed() {
+			result.Notes = append(result.Notes, render.Cell{Text: c.Name + ": " + c.Failure.Sentence})
 		}
+		t.Rows = append(t.Rows, []render.Cell{m.State().Badge(), result})
 	}
-	m.writeAnswer(&b)
-	m.promiseTable().writeMarkdown(&b)
-	b.WriteString("| result | case | details |\n|---|---|---|\n")
-	for _, c := range m.Cases {
-		details := []string{plain.Markdown(c.Result())}
-		for _, note := range slices.Concat(c.notes(), c.damageBeyondPromise()) {
-			details = append(details, plain.Markdown(note))
-		}
-		fmt.Fprintf(&b, "| %s | %s | %s |\n",
-			markedLabel(c.Shown()), plain.Markdown(c.Name), strings.Join(details, "<br>"))
-	}
-	b.WriteByte('\n')                                         // the next suite may follow
-	_, err := io.WriteString(w, plain.NoCommands(b.String())) // a CI job may print the file
+	_, err := io.WriteString(w, "\n"+render.Document{render.Paragraph("Suites that ran:"), t}.Text(render.Log()))
 	return err
 }
 
-func markedLabel(s State) string {
-	mark := map[State]string{Expected: "🟢", ExpectedFailure: "🔵", Documented: "🔵", Known: "🟠", Unexpected: "🔴", Undecided: "🟡", Untested: "⚪", Skipped: "⚪"}
-	return mark[s] + " " + s.Label()
+func (m Summary) verdict() render.Verdict {
+	return render.Verdict{Word: m.State().Label(), Tone: m.State().Tone(), Text: m.Sentence()}
+}
+
+func (m Summary) shortLimits() render.Statements {
+	return m.limits().Within(textLimitLines, render.Log(), whereLimitsAre)
+}
+
+// failures has a section for each of the cases. A page opens only the first.
+func (m Summary) failures(failed []CaseSummary) (d render.Document) {
+	for i, c := range failed {
+		body := c.Failure.document(m.pageOf(c.Failure.Folder))
+		d = append(d, render.Section{Word: c.State.Label(), Tone: c.State.Tone(), Title: c.Name, Body: body, Folded: i > 0 && m.enclosed != nil})
+	}
+	return d
+}
+
+// caseTable has a row for each case, with its notes. The table of a comparison says what its cases have shown, so
+// it can do without the passes.
+func (m Summary) caseTable(withoutPasses bool) render.Table {
+	t := render.Table{Head: []string{"result", "case", "details"}, Unbroken: true}
+	for _, c := range m.Cases {
+		if !withoutPasses || c.State != Expected || c.declined != nil {
+			details := render.Cell{Text: c.Result(), Notes: render.Cells(c.notes()...)}
+			t.Rows = append(t.Rows, []render.Cell{c.Shown().Badge(), {Text: c.Name}, details})
+		}
+	}
+	return t
+}
+
+// gridNotes has those notes of the cases that the cells of a grid do not have.
+func (m Summary) gridNotes() (d render.Document) {
+	for _, c := range m.Cases {
+		for _, note := range slices.Concat(c.declined, c.excusedBugs()) {
+			d = append(d, render.Paragraph(c.Name+": "+note))
+		}
+	}
+	return d
+}
+
+func paragraphs(texts []string) (d render.Document) {
+	for _, text := range texts {
+		d = append(d, render.Paragraph(text))
+	}
+	return d
 }

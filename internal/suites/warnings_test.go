@@ -17,7 +17,7 @@ func TestACaseWarnsOfAnUpdateThatALockMayLose(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, form := range []string{junit.String(), page.String(), text.String(), markdown.String()} {
-		if !strings.Contains(form, "Warning: The run had 1 lost update.") {
+		if !strings.Contains(form, "The run had 1 lost update.") {
 			t.Errorf("the warning is missing in:\n%s", form)
 		}
 	}

@@ -49,6 +49,9 @@ const (
 
 // View shows the progress of one run. It is not safe for concurrent use.
 type View struct {
+	// EachStage gives a log a line at the start of each stage. Otherwise only stages that take long get lines.
+	EachStage bool
+
 	w     io.Writer
 	tty   bool
 	width int
@@ -77,6 +80,10 @@ func (v *View) Update(s Snapshot) {
 		every = drawEvery
 	}
 	if !fresh && since < every {
+		return
+	}
+	if fresh && !v.tty && !v.EachStage {
+		v.last.Stage, v.last.Elapsed, v.seen = s.Stage, s.Elapsed, true
 		return
 	}
 	if fresh && v.seen {

@@ -11,6 +11,7 @@ func TestPlainLinesAreFew(t *testing.T) {
 	t.Parallel()
 	var b bytes.Buffer
 	v := New(&b, false)
+	v.EachStage = true
 	for i := range 1000 {
 		v.Update(Snapshot{Stage: "run", Elapsed: time.Duration(i) * 10 * time.Millisecond, OK: 100 * i, Faults: []string{"partition of n1"}, Errors: map[string]int{"refused\x1b[2J": 3}})
 	}
@@ -76,5 +77,17 @@ func TestTheBarLeavesOutTheStartOfTheNodes(t *testing.T) {
 	v.Update(Snapshot{Stage: "run", Elapsed: 18 * time.Second, Total: 20 * time.Second})
 	if want := "5.0s ━━━━━━──"; !strings.Contains(out.String(), want) {
 		t.Errorf("%q lacks %q", out.String(), want)
+	}
+}
+
+func TestALogShowsOnlyStagesThatTakeLong(t *testing.T) {
+	t.Parallel()
+	var b bytes.Buffer
+	v := New(&b, false)
+	for _, s := range []Snapshot{{Stage: "up"}, {Stage: "run", Elapsed: time.Second}, {Stage: "run", Elapsed: 6 * time.Second}, {Stage: "check"}} {
+		v.Update(s)
+	}
+	if got := b.String(); got != "run       6.0s\n" {
+		t.Errorf("got %q", got)
 	}
 }

@@ -68,21 +68,50 @@ func (c Code) html() string {
 	return element("pre", ` tabindex="0"`, html.EscapeString(strings.Join(c.lines(Screen{}), "\n")))
 }
 
-// labelWidth aligns the texts at the end of an output, whose longest label is "reproduce: ".
-const labelWidth = len("reproduce: ")
+// An Ending has the last lines of a text. They have short labels in lower case, and their texts are aligned.
+type Ending Document
 
-func labelHead(label string) string {
+func (e Ending) lines(s Screen) []string {
+	s.isEnding = true
+	return Document(e).lines(s)
+}
+
+func (e Ending) markdown() string { return Document(e).markdown() }
+
+func (e Ending) html() string { return Document(e).html() }
+
+// head returns a label as it stands before its text.
+func (s Screen) head(label string) string {
 	if label == "" {
 		return ""
 	}
-	return pad(clean(label)+": ", labelWidth)
+	if !s.isEnding {
+		return clean(label) + ": "
+	}
+	word, _, _ := strings.Cut(strings.ToLower(clean(label)), " ")
+	return pad(word+": ", len("reproduce: "))
+}
+
+// A Tail is a block of which text shows only the last lines, if it has more than Most.
+type Tail struct {
+	Block
+
+	Most int
+}
+
+func (t Tail) lines(s Screen) []string {
+	lines := Document{t.Block}.Lines(s)
+	if len(lines) <= t.Most {
+		return lines
+	}
+	return slices.Concat([]string{gap + "… (the report has the beginning)"}, lines[len(lines)-max(0, t.Most-1):])
 }
 
 // A Command can be pasted into a shell, also if a terminal has given it several lines. It may lack a Label.
 type Command struct{ Label, Text string }
 
 func (c Command) lines(s Screen) []string {
-	head, text := labelHead(c.Label), plain.Clean(c.Text)
+	head, text := s.head(c.Label), plain.Clean(c.Text)
 	switch s = s.unbroken(); {
 	case text == "":
 		return nil
@@ -111,11 +140,11 @@ func (c Command) html() string {
 // it out, since the summary of a job has no files.
 type Path struct{ Label, Text, Link string }
 
-func (p Path) lines(Screen) []string {
+func (p Path) lines(s Screen) []string {
 	if p.Text == "" {
 		return nil
 	}
-	return []string{labelHead(p.Label) + plain.Clean(p.Text)}
+	return []string{s.head(p.Label) + plain.Clean(p.Text)}
 }
 
 func (Path) markdown() string { return "" }

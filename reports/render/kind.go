@@ -23,14 +23,15 @@ const (
 
 // The kinds that say what was tested, and what to do next.
 const (
-	Meaning      Kind = "What this means"
-	Work         Kind = "Tested"
-	Settings     Kind = "Settings"
-	ClientErrors Kind = "Errors returned to clients"
-	Consistency  Kind = "Consistency"
-	Promise      Kind = "Promise"
-	Porcupine    Kind = "Porcupine"
-	NextStep     Kind = "Next step"
+	Meaning       Kind = "What this means"
+	Work          Kind = "Tested"
+	Settings      Kind = "Settings"
+	ClientErrors  Kind = "Errors returned to clients"
+	Consistency   Kind = "Consistency"
+	Promise       Kind = "Promise"
+	Documentation Kind = "Documented promise"
+	Porcupine     Kind = "Porcupine"
+	NextStep      Kind = "Next step"
 )
 
 // The kinds that can limit a verdict.
@@ -52,7 +53,7 @@ const (
 func kinds() []Kind {
 	return []Kind{
 		Explanation, InCommon, CrashState, Rule, Divergence, Consequences, PowerCuts, Cause, Suspicion, PlantedBug, Level, WhyReal,
-		Meaning, Work, Settings, ClientErrors, Consistency, Promise,
+		Meaning, Work, Settings, ClientErrors, Consistency, Promise, Documentation,
 		AllowedLoss, BeyondPromise, Doubt, Thin, Overload, Outage, Warning, Note, Untested, LeftOut,
 		Porcupine, NextStep,
 	}

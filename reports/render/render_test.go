@@ -76,8 +76,16 @@ func TestEmptyBlocksWriteNothing(t *testing.T) {
 
 func TestCodeCannotEndItsFence(t *testing.T) {
 	t.Parallel()
-	if got := markdown(t, render.Document{render.Command{Text: "a ```` b"}}); got != "`````sh\na ```` b\n`````\n\n" {
-		t.Errorf("got %q", got)
+	many := strings.Repeat("`", 1<<20) // a quadratic search would not end
+	for command, want := range map[string]string{
+		"a":           "```sh\na\n```",
+		"a `b` ``c``": "```sh\na `b` ``c``\n```",
+		"```\nb ````": "`````sh\n```\ufffdb ````\n`````",
+		many:          many + "`sh\n" + many + "\n`" + many,
+	} {
+		if got := markdown(t, render.Document{render.Command{Text: command}}); got != want+"\n\n" {
+			t.Errorf("got %.80q, want %.80q", got, want)
+		}
 	}
 }
 

@@ -17,7 +17,8 @@ type Screen struct {
 	// Piped keeps a verdict and a command in one line each, so that programs can find them.
 	Piped bool
 
-	indent int
+	indent   int
+	isEnding bool
 }
 
 const (

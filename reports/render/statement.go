@@ -49,6 +49,31 @@ func (all Statements) Limits() Statements {
 	return slices.DeleteFunc(slices.Clone(all), func(s Statement) bool { return s.Rank < Limit })
 }
 
+// Split returns the statements of the given kinds, and the others.
+func (all Statements) Split(kinds ...Kind) (chosen, others Statements) {
+	for _, s := range all {
+		if slices.Contains(kinds, s.Kind) {
+			chosen = append(chosen, s)
+		} else {
+			others = append(others, s)
+		}
+	}
+	return chosen, others
+}
+
+// Details returns the statements of the lowest rank, and the others.
+func (all Statements) Details() (details, others Statements) {
+	details = slices.DeleteFunc(slices.Clone(all), func(s Statement) bool { return s.Rank > Detail })
+	return details, slices.DeleteFunc(slices.Clone(all), func(s Statement) bool { return s.Rank == Detail })
+}
+
+// Beside returns the statements without those that a headline has said word for word.
+func (all Statements) Beside(headline string) Statements {
+	headline = strings.ToLower(headline)
+	isSaid := func(s Statement) bool { return s.Text != "" && strings.Contains(headline, strings.ToLower(s.Text)) }
+	return slices.DeleteFunc(slices.Clone(all), isSaid)
+}
+
 // About returns the statements as those of a case, a run or a workload with the given name.
 func (all Statements) About(name string) Statements {
 	all = slices.Clone(all)
@@ -88,17 +113,12 @@ func (all Statements) Within(room int, s Screen, where string) (kept Statements)
 	}
 	fits := make([]bool, len(all))
 	var left Statements
-	for rank := Limit; rank >= Detail; rank-- {
-		for i, statement := range all {
-			if min(statement.Rank, Limit) != rank {
-				continue
-			}
-			height := len(statement.lines(s))
-			if fits[i] = height <= room; fits[i] {
-				room -= height
-			} else if rank == Limit {
-				left = append(left, statement)
-			}
+	for _, i := range all.byNeed() {
+		height := len(all[i].lines(s))
+		if fits[i] = height <= room; fits[i] {
+			room -= height
+		} else if all[i].Rank == Limit {
+			left = append(left, all[i])
 		}
 	}
 	for i, statement := range all {
@@ -112,13 +132,27 @@ func (all Statements) Within(room int, s Screen, where string) (kept Statements)
 	return kept
 }
 
-// leftOut counts statements by their kind: "3 limits (2 not exercised, 1 warning)."
+// byNeed returns the positions of the statements, beginning with the highest rank. Within a rank, the kinds take turns,
+// so that many statements of one kind do not push out the others.
+func (all Statements) byNeed() (positions []int) {
+	seen := map[Kind]int{}
+	var turns []int
+	for i, s := range all {
+		positions, turns = append(positions, i), append(turns, seen[s.Kind])
+		seen[s.Kind]++
+	}
+	slices.SortStableFunc(positions, func(a, b int) int {
+		return cmp.Or(cmp.Compare(all[b].Rank, all[a].Rank), cmp.Compare(turns[a], turns[b]))
+	})
+	return positions
+}
+
+// leftOut counts statements by their kind: "3 limits of this result (warning: 1, not exercised: 2)."
 func leftOut(left Statements, where string) Statement {
 	var counts []string
 	for _, kind := range kinds() {
-		others := slices.DeleteFunc(slices.Clone(left), func(s Statement) bool { return s.Kind != kind })
-		if len(others) > 0 {
-			counts = append(counts, strings.ToLower(string(kind))+": "+phrase.Thousands(len(others)))
+		if alike, _ := left.Split(kind); alike != nil {
+			counts = append(counts, strings.ToLower(string(kind))+": "+phrase.Thousands(len(alike)))
 		}
 	}
 	text := phrase.Plural(len(left), "limit") + " of this result (" + strings.Join(counts, ", ") + "). " + where
@@ -146,11 +180,11 @@ func (s Statement) lines(screen Screen) []string {
 		label = string(s.Kind)
 	}
 	lines := Paragraph(join(": ", label, join(" ", s.sentence(), s.Next))).lines(screen)
-	if s.Kind == NextStep {
-		lines = screen.unbroken().hang(labelHead("next"), "", s.Next)
+	if screen.isEnding {
+		lines = screen.unbroken().hang(screen.head(label), "", join(" ", s.sentence(), s.Next))
 	}
 	for _, source := range s.Evidence {
-		lines = append(lines, Path{Label: "source", Text: source.Address}.lines(screen)...)
+		lines = append(lines, Path{Label: "Source", Text: source.Address}.lines(screen)...)
 	}
 	return lines
 }

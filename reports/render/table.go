@@ -11,12 +11,16 @@ import (
 
 // A Table aligns cells in columns. In text, it breaks the cells into lines until the table fits the screen.
 type Table struct {
-	// Head has the titles of the columns. It may be nil, except for Markdown.
+	// Head has the titles of the columns. It may be nil.
 	Head []string
 	Rows [][]Cell
 	// Unbroken keeps each row in one line of text, so that programs can find it. Text then leaves out the Head, and
 	// puts the notes of the cells below their row.
 	Unbroken bool
+	// Overflows lets the table be wider than the screen, rather than break its cells.
+	Overflows bool
+	// Widths fixes the widths of the columns in text, so that several tables align. It may be nil.
+	Widths []int
 	// Class is that of the table on a page.
 	Class string
 }
@@ -73,7 +77,9 @@ func (t Table) lines(s Screen) (all []string) {
 		rows, notes = withoutNotes(rows)
 	}
 	widths := columnWidths(rows)
-	if s.Width > 0 && !t.Unbroken {
+	if t.Widths != nil {
+		widths = t.Widths
+	} else if s.Width > 0 && !t.Unbroken && !t.Overflows {
 		narrow(rows, widths, s.room())
 	}
 	for i, row := range rows {
@@ -204,8 +210,10 @@ func (t Table) markdown() string {
 		}
 		return text
 	}
-	rule := strings.Repeat("|---", len(t.Head)) + "|"
-	return line(Cells(t.Head...)) + "\n" + rule + "\n" + joinEach(t.Rows, line, "\n")
+	head := make([]Cell, max(len(t.Head), len(t.Rows[0])))
+	copy(head, Cells(t.Head...))
+	rule := strings.Repeat("|---", len(head)) + "|"
+	return line(head) + "\n" + rule + "\n" + joinEach(t.Rows, line, "\n")
 }
 
 func (c Cell) markdown() string {

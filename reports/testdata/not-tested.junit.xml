@@ -12,7 +12,8 @@
       <property name="reproduce" value="faultline run --system raft --workload register --nemesis partition,kill --seed 7"></property>
     </properties>
     <testcase name="run" classname="faultline.raft.register" time="10.000">
-      <error message="Could not test raft 0.1.0: node n2 did not answer within 30 s; see nodes/n2/raft.log." type="not-tested">node n2 did not answer within 30 s; see nodes/n2/raft.log</error>
+      <error message="Could not test raft 0.1.0: node n2 did not answer within 30 s; see nodes/n2/raft.log." type="not-tested">node n2 did not answer within 30 s; see nodes/n2/raft.log&#xA;</error>
     </testcase>
+    <system-out>What this means: The test could not be run. This says nothing about the system.&#xA;431 operations: 382 ok, 25 failed, 24 with unknown outcome.&#xA;Faults that took effect: partition 2 of 2, kill 1 of 1.&#xA;</system-out>
   </testsuite>
 </testsuites>

@@ -13,5 +13,6 @@
     </properties>
     <testcase name="linear" classname="faultline.raft.register" time="0.031"></testcase>
     <testcase name="power" classname="faultline.raft.register" time="0.031"></testcase>
+    <system-out>431 operations: 382 ok, 25 failed, 24 with unknown outcome.&#xA;Faults that took effect: partition 2 of 2, kill 1 of 1.&#xA;All 3 faults took effect and were reverted (verified).&#xA;</system-out>
   </testsuite>
 </testsuites>

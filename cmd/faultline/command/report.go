@@ -106,7 +106,7 @@ func (f reportFlags) reportRun(ctx context.Context, env *Env, path string) (stri
 	}
 	switch {
 	case f.annotations:
-		return folder.Path, reports.WriteAnnotations(env.Stdout, s.Results)
+		return folder.Path, reports.WriteAnnotations(env.Stdout, s.Results, folder.Path)
 	case f.quiet:
 		return folder.Path, nil
 	}

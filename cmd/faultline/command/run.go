@@ -43,11 +43,11 @@ func (v *view) addOne(f *pflag.FlagSet) {
 	f.BoolVar(&v.verbose, "verbose", false, verboseDoc)
 }
 
-const verboseDoc = "on a terminal, print the full text, with the witnesses, faults, checks and models"
+const verboseDoc = "print the full text, with the witnesses, faults, checks and models"
 
 // textOptions returns the options for the text of a result on standard output.
 func (env *Env) textOptions(verbose bool) reports.TextOptions {
-	return reports.TextOptions{Color: env.color(), Width: env.width(), Brief: env.width() > 0 && !verbose}
+	return reports.TextOptions{Color: env.color(), Width: env.width(), Brief: !verbose}
 }
 
 // silent reports whether no progress is shown.
@@ -156,6 +156,7 @@ func (env *Env) lab(v view, prints harness.Note) (l faultline.Lab, end func()) {
 	if !v.silent() {
 		l.Log = func(text string) { fmt.Fprintln(env.Stderr, text) }
 		shown = live.New(env.Stderr, env.Terminal)
+		shown.EachStage = v.verbose
 	}
 	guard := env.watchRuns(v.others)
 	l.Progress = func(s live.Snapshot) {
@@ -213,7 +214,7 @@ func (env *Env) show(v view, t *faultline.Test, perform func(faultline.Lab) (fau
 // printEnd prints the results as JSON or as text.
 func printEnd(env *Env, v view, path string, res rundir.Results) (err error) {
 	if v.annotations {
-		err = reports.WriteAnnotations(env.Stderr, res)
+		err = reports.WriteAnnotations(env.Stderr, res, path)
 	}
 	if v.json {
 		return errors.Join(err, res.Encode(env.Stdout))

@@ -8,19 +8,19 @@
       <system-out>XFAIL seed 4288197993527528 invalid runs/x&#xA;</system-out>
     </testcase>
     <testcase name="missed" classname="faultline.outcomes" time="1.000">
-      <failure message="This case must be invalid with stale-read. raft showed no anomaly in 100 operations." type="unexpected">This case must be invalid with stale-read. raft showed no anomaly in 100 operations.&#xA;What to do: If this case is a control, the other cases may have missed violations too. Repeat it on an idle machine. If the system now behaves better, change the field expect.&#xA;Repeat: faultline run --bug none-found --seed 388671167004901&#xA;Report: runs/x/index.html&#xA;</failure>
+      <failure message="This case must be invalid with stale-read. raft showed no anomaly in 100 operations." type="unexpected">This case must be invalid with stale-read. raft showed no anomaly in 100 operations.&#xA;Next step: If this case is a control, the other cases may have missed violations too. Repeat it on an idle machine. If the system now behaves better, change the field expect.&#xA;Repeat: faultline run --bug none-found --seed 388671167004901&#xA;Report: runs/x/index.html&#xA;</failure>
       <system-out>FAIL seed 388671167004901 valid runs/x&#xA;</system-out>
     </testcase>
     <testcase name="alarm" classname="faultline.outcomes" time="1.000">
-      <failure message="raft returned stale data. The run has 1 stale read." type="unexpected">raft returned stale data. The run has 1 stale read.&#xA;    &lt;script&gt;&#xA;Violated rule: “After a value was acknowledged or read, no later read returns an older value.”&#xA;What to do: Fix the bug or report it; &#34;faultline shrink&#34; finds out what it needs. &#34;faultline list anomalies stale-read&#34; explains the usual causes.&#xA;Repeat: faultline run --bug &#39;&lt;script&gt;&#39; --seed 7105155505416713&#xA;Report: runs/x/index.html&#xA;</failure>
+      <failure message="raft returned stale data. The run has 1 stale read." type="unexpected">raft returned stale data. The run has 1 stale read.&#xA;Stale read: &lt;script&gt;&#xA;Violated rule: “After a value was acknowledged or read, no later read returns an older value.”&#xA;Next step: Fix the bug or report it; `faultline shrink` finds out what it needs. `faultline list anomalies stale-read` explains the usual causes.&#xA;Repeat: faultline run --bug &#39;&lt;script&gt;&#39; --seed 7105155505416713&#xA;Report: runs/x/index.html&#xA;</failure>
       <system-out>FAIL seed 7105155505416713 invalid runs/x&#xA;</system-out>
     </testcase>
     <testcase name="undecided" classname="faultline.outcomes" time="1.000">
-      <error message="Inconclusive for raft: nothing succeeded." type="unknown">Inconclusive for raft: nothing succeeded.&#xA;What to do: This run proves nothing. If the machine was busy, repeat the run on an idle one.&#xA;Repeat: faultline run --bug unknown --seed 2634813338487361&#xA;Report: runs/x/index.html&#xA;</error>
+      <error message="Inconclusive for raft: nothing succeeded." type="unknown">Inconclusive for raft: nothing succeeded.&#xA;What this means: The run says nothing about the system, because it could have missed a bug.&#xA;Next step: This run proves nothing. If the machine was busy, repeat the run on an idle one.&#xA;Repeat: faultline run --bug unknown --seed 2634813338487361&#xA;Report: runs/x/index.html&#xA;</error>
       <system-out>UNKNOWN seed 2634813338487361 unknown runs/x&#xA;</system-out>
     </testcase>
     <testcase name="broken" classname="faultline.outcomes" time="1.000">
-      <error message="no engine" type="not tested">no engine&#xA;What to do: Remove the cause of this error. The command &#34;faultline doctor&#34; checks what this machine needs.&#xA;Repeat: faultline run --bug broken --seed 6243625999161425&#xA;</error>
+      <error message="no engine" type="not tested">no engine&#xA;What this means: The history may or may not contain an anomaly.&#xA;Next step: Remove the cause of this error. The command `faultline doctor` checks what this machine needs.&#xA;Repeat: faultline run --bug broken --seed 6243625999161425&#xA;</error>
       <system-out>ERROR seed 6243625999161425 unknown &#xA;</system-out>
     </testcase>
     <testcase name="busy" classname="faultline.outcomes" time="2.000">

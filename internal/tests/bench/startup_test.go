@@ -42,7 +42,7 @@ func BenchmarkStartup(b *testing.B) {
 func startup(b *testing.B, program string) float64 {
 	b.Helper()
 	out, err := exec.CommandContext(b.Context(), program, "run", "--system", "etcd", "--nodes", "3",
-		"--nemesis", "none", "--time", "1s", "--rate", "500", "--runs", b.TempDir()).CombinedOutput()
+		"--nemesis", "none", "--time", "1s", "--rate", "500", "--verbose", "--runs", b.TempDir()).CombinedOutput()
 	stage := regexp.MustCompile(`(?m)^ready +([\d.]+)s`).FindSubmatch(out)
 	if stage == nil {
 		b.Fatalf("%s: %v\n%s", program, err, out)

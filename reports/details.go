@@ -1,0 +1,206 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/anomaly/checks"
+	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/checker/txn"
+	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/render"
+	"github.com/faultline-dev/faultline/reports/rundir"
+	"github.com/faultline-dev/faultline/reports/sequence"
+)
+
+// The most that the full text and Markdown show. The page has more.
+const (
+	textAnomalies = 3
+	textFaults    = 12
+	textEdges     = 20
+)
+
+// details returns the story of a run, the given statements and all evidence, for the full text and for Markdown.
+func (x report) details(statements render.Statements, s render.Screen) render.Document {
+	r := x.workloads[0].r
+	_, statements = statements.Split(render.Explanation, render.CrashState) // their sections have the whole texts
+	d := render.Document{
+		roundsSection(r), x.storySection(), statements, experimentsSection(x.account.experiments),
+		render.Gap{}, render.Code(sequence.Lines(shownExchanges(r))), crashSection(r.CrashState),
+		render.Section{Title: "workloads", Body: render.Document{x.workloadTable()}},
+		x.anomalySections(s), faultSection(r), pathSection(r),
+	}
+	for _, w := range x.workloads {
+		d = append(d, checkSection(w.r, x.titled("checks", w)), modelSection(w.r, x.titled("consistency", w)))
+	}
+	return d
+}
+
+func (x report) storySection() render.Section {
+	return render.Section{Title: "what happened", Body: render.Document{x.account.events()}}
+}
+
+func verdictBadge(v checker.Verdict, text string) render.Cell {
+	return render.Cell{Text: text, Tone: render.Tone(v.String()), Badge: true}
+}
+
+// workloadTable has the verdict of each workload of a run that has several.
+func (x report) workloadTable() (t render.Table) {
+	for _, row := range workloadRows(x.whole.r) {
+		word := verdictBadge(row.Verdict, strings.ToUpper(row.Verdict.String()))
+		t.Rows = append(t.Rows, []render.Cell{{Text: row.Workload}, word, {Text: row.Detail}})
+	}
+	if x.whole.r.Error != "" {
+		return render.Table{}
+	}
+	return t
+}
+
+// anomalySections describes the first anomalies of each workload. It takes one of each kind, since the others are
+// nearly the same.
+func (x report) anomalySections(s render.Screen) (d render.Document) {
+	count := 0
+	for i, w := range x.workloads {
+		r := x.withOwnAnomalies(i)
+		var described []string
+		for _, position := range leadFirst(r) {
+			a := r.Anomalies[position]
+			if len(described) == textAnomalies || slices.Contains(described, a.Name) {
+				continue
+			}
+			described, count = append(described, a.Name), count+1
+			explanation := cmp.Or(upper(a.Explain), "The results do not describe it.")
+			if count == 1 && x.account.explanation() != "" { // the anomaly of the story
+				explanation = x.account.explanation()
+			}
+			title := fmt.Sprintf("%d. %s%s", count, headingOn(a), labelled(" in ", x.nameOf(w)))
+			d = append(d, render.Section{Title: title, Body: render.Document{render.Paragraph(explanation), proof(r, a, w.History, s)}})
+		}
+		if more := len(r.Anomalies) - len(described); more > 0 {
+			d = append(d, render.Paragraph("and "+moreText(more)+" in "+x.resultsFile(w)))
+		}
+	}
+	return d
+}
+
+// proof returns the commands, the dependencies and the operations that prove an anomaly.
+func proof(r rundir.Results, a rundir.Anomaly, h *history.History, s render.Screen) render.Document {
+	var edges render.List
+	for _, e := range a.Edges[:min(len(a.Edges), textEdges)] {
+		edges = append(edges, e.Explain)
+	}
+	if n := len(a.Edges) - textEdges; n > 0 {
+		edges = append(edges, fmt.Sprintf("and %d more in %s", n, rundir.ResultsFile))
+	}
+	w := newWitness(actorsOf(r), h, a, 1)
+	return render.Document{render.Code(a.Commands), edges, w.bars(r.Faults, s)}
+}
+
+func at(node string) string { return labelled(" at ", node) }
+
+// faultName returns the name of a fault, with its maintenance task if it has one: "admin:compact".
+func faultName(f rundir.Fault) string { return f.Fault + labelled(":", f.Task) }
+
+// faultWords formats a fault: "partition of n1 (2.1 s – 4.3 s)".
+func faultWords(f rundir.Fault) string {
+	end := "?"
+	if f.End > 0 {
+		end = clock(f.End)
+	}
+	return faultName(f) + labelled(" of ", strings.Join(f.Targets, ", ")) + " (" + clock(f.Start) + " – " + end + ")"
+}
+
+// folded returns a table that Markdown shows only on demand.
+func folded(title string, t render.Table) render.Section {
+	return render.Section{Title: title, Body: render.Document{t}, Folded: true}
+}
+
+func faultSection(r rundir.Results) render.Section {
+	var t render.Table
+	for i, f := range r.Faults {
+		if i == textFaults {
+			t.Rows = append(t.Rows, render.Cells("and "+phrase.Thousands(len(r.Faults)-i)+" more", ""))
+			break
+		}
+		effect, end := render.Cell{Text: "took effect"}, "reverted"
+		if !f.Bit {
+			effect = render.Cell{Text: "did not take effect", Tone: render.Unsure}
+		} else if f.Relevant != nil {
+			effect = render.Cell{Text: "took effect, but no result depends on it", Tone: render.Unsure}
+		}
+		if !f.Healed {
+			end, effect.Tone = "revert not verified", render.Unsure
+		}
+		effect.Text += ", " + end
+		t.Rows = append(t.Rows, []render.Cell{{Text: faultWords(f)}, effect})
+	}
+	return folded("faults", t)
+}
+
+func pathSection(r rundir.Results) render.Section {
+	var t render.Table
+	for _, f := range pathFacts(r) {
+		t.Rows = append(t.Rows, render.Cells(f.Name, f.Value))
+	}
+	return folded("exercised", t)
+}
+
+func checkSection(r rundir.Results, title string) render.Section {
+	var t render.Table
+	for _, c := range shownChecks(r) {
+		if r.Verdict == checker.Invalid && c.Checker == "power" {
+			c.Reason = "" // an anomaly needs no more coverage
+		}
+		remarks := join(checks.Doc(c.Checker), labelled("– ", c.Reason))
+		t.Rows = append(t.Rows, []render.Cell{{Text: checks.Title(c.Checker)}, verdictBadge(c.Verdict, c.Verdict.String()), {Text: remarks}})
+	}
+	return folded(title, t)
+}
+
+func modelSection(r rundir.Results, title string) render.Section {
+	columns := modelColumns(r)
+	if len(columns) == 0 {
+		return render.Section{}
+	}
+	t := render.Table{Head: []string{"model"}}
+	for _, c := range columns {
+		t.Head = append(t.Head, c.scope)
+	}
+	for _, name := range modelNames(columns) {
+		row := render.Cells(name)
+		for _, c := range columns {
+			row = append(row, render.Cell{Text: c.text(name)})
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	section := folded(title, t)
+	for _, f := range endFacts(r) {
+		section.Body = append(section.Body, render.Paragraph(f.Name+": "+f.Value+"."))
+	}
+	return section
+}
+
+// ladderNames returns the names of all consistency models, followed by those of all isolation
+// levels. Both lists begin with the strongest.
+func ladderNames() []string {
+	levels := txn.Levels()
+	slices.Reverse(levels)
+	return append(consistency.Names(), levels...)
+}
+
+// rungs returns the names of the consistency models and isolation levels in l, beginning with the
+// strongest. Unknown names come last.
+func rungs(l map[string]checker.Verdict) []string {
+	var names []string
+	for _, n := range slices.Concat(ladderNames(), slices.Sorted(maps.Keys(l))) {
+		if _, ok := l[n]; ok && !slices.Contains(names, n) {
+			names = append(names, n)
+		}
+	}
+	return names
+}
