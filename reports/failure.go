@@ -38,6 +38,7 @@ func (x report) failure() Failure {
 	r, a := x.whole.r, x.account
 	f := Failure{Sentence: Sentence(r), Advice: failureAdvice(r, a.experiments), Repeat: r.Reproduce, Experiments: a.experiments}
 	_, f.Statements = x.findings().Details()
+	_, f.Statements = f.Statements.Split(render.Meaning) // the advice says that
 	f.Story = a.events()
 	if a.story != nil {
 		f.Ways = lists.Lacking(a.experiments.Spared, a.story.Ways)

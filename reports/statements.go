@@ -18,17 +18,24 @@ import (
 // Limits returns the statements that limit the verdict of a run, for a result that sums up several runs. It reads only
 // the results of the run's workloads from the folder, which may be "" or gone.
 func Limits(r rundir.Results, folder string) render.Statements {
+	var l statementList
 	s := Source{Results: r}
 	for _, w := range listedWorkloads(r) {
-		own, err := (&rundir.Folder{Path: folder}).OpenFor(w.Workload)
-		if folder == "" || err != nil {
-			continue
+		if folder == "" {
+			break
 		}
-		if results, err := own.Results(); err == nil {
+		own, err := (&rundir.Folder{Path: folder}).OpenFor(w.Workload)
+		var results rundir.Results
+		if err == nil {
+			results, err = own.Results()
+		}
+		if err == nil {
 			s.Workloads = append(s.Workloads, Source{Results: results})
+		} else if r.Error == "" {
+			l.add(render.Warning, render.Limit, "The results of some workloads cannot be read, so their limits are unknown.")
 		}
 	}
-	return newReport(s).statements().Limits()
+	return append(l.all, newReport(s).statements().Limits()...).Grouped()
 }
 
 // statements returns all that a run says beside its headline and its story, in the order of their kinds.
@@ -66,7 +73,8 @@ func (x report) findings() render.Statements {
 		l.add(render.Suspicion, render.Important, causeWords(r))
 		l.add(render.ClientErrors, render.Important, errorWords(r, h))
 	case r.Verdict == checker.Invalid && len(r.Anomalies) > 0:
-		l.add(render.Explanation, render.Useful, labelled(headingOn(a.lead)+": ", plain.Clip(a.explanation(), explanationRunes)))
+		explanation := strings.Replace(a.explanation(), upper(a.lead.Explain), a.lead.Explain, 1) // it follows a colon
+		l.add(render.Explanation, render.Useful, labelled(headingOn(a.lead)+": ", plain.Clip(explanation, explanationRunes)))
 		l.add(render.InCommon, render.Important, a.shared)
 		l.add(render.Work, render.Useful, a.story.OtherFaults())
 		if c := r.CrashState; c != nil {

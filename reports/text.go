@@ -123,6 +123,11 @@ func (x report) brief(reportPath string, s render.Screen) render.Document {
 	}
 	room -= height(porcupine) + 1 + height(ending) + min(height(render.Ending{command}), commandLines)
 	told := render.Tail{Block: x.told(s), Most: room - statementLines - 1}
+	if height(told) == 0 && len(lead.Anomalies) > 0 { // the explanation introduces the operations that prove it
+		var explanation render.Statements
+		explanation, all = all.Split(render.Explanation)
+		told.Block = render.Document{explanation, proof(lead, x.account.lead, x.lead().History, s)}
+	}
 	if height(told) > 0 {
 		room -= height(told) + 1
 	}
@@ -132,9 +137,9 @@ func (x report) brief(reportPath string, s render.Screen) render.Document {
 	}
 }
 
-// told returns the shortest evidence for the worst anomaly: its requests, its story, its rounds or its operations.
+// told returns the shortest evidence for the worst anomaly: its requests, its story or its rounds.
 func (x report) told(s render.Screen) render.Document {
-	r, h := x.lead().r, x.lead().History
+	r := x.lead().r
 	if r.Verdict != checker.Invalid || len(r.Anomalies) == 0 {
 		return nil
 	}
@@ -143,5 +148,5 @@ func (x report) told(s render.Screen) render.Document {
 			return d
 		}
 	}
-	return render.Document{render.Section{Title: headingOn(x.account.lead), Body: proof(r, x.account.lead, h, s)}}
+	return nil
 }

@@ -139,7 +139,7 @@ func TestTheSummarySaysIfValidRunsWereOverloaded(t *testing.T) {
 	for _, overloaded := range []bool{true, false} {
 		run := Outcome{State: Expected, Results: rundir.Results{Verdict: checker.Valid, Load: &rundir.Load{Overloaded: overloaded}}}
 		for name, output := range outputsOf(t, Sum(s, []Outcome{run})) {
-			if strings.Contains(output, "overloaded in 1 valid run, which") != overloaded {
+			if strings.Contains(output, "The machine was overloaded") != overloaded {
 				t.Errorf("overloaded is %v, and the %s is\n%s", overloaded, name, output)
 			}
 		}

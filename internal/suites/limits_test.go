@@ -108,7 +108,7 @@ func (g *limitGenerator) run() (run limitedRun) {
 			g.limit(&run, &own, limitersOfWorkloads())
 			folder, err := run.folder.CreateFor(name)
 			g.must(err)
-			g.must(folder.WriteResults(own))
+			g.must(errors.Join(folder.WriteResults(own), folder.WriteTest(rundir.Test{Workload: name})))
 			run.results.Verdict = checker.Merge(run.results.Verdict, own.Verdict)
 			run.results.Workloads = append(run.results.Workloads, rundir.WorkloadResult{Workload: name, Verdict: own.Verdict})
 		}

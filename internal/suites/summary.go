@@ -191,7 +191,7 @@ func (c CaseSummary) notes() (all []string) {
 		all = append(all, c.Bound())
 	}
 	for _, t := range c.Tries() {
-		all = append(all, t.String())
+		all = append(all, strings.TrimSpace(t.String()+" "+t.Folder))
 	}
 	return append(slices.Compact(all), c.excusedBugs()...)
 }

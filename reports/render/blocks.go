@@ -202,7 +202,10 @@ func (x Section) lines(s Screen) []string {
 }
 
 func (x Section) markdown() string {
-	body, title := x.Body.markdown(), join(" ", x.Word, phrase.Capital(x.Title))
+	body, title := x.Body.markdown(), phrase.Capital(x.Title)
+	if x.Word != "" { // the title is a name
+		title = x.Word + " " + x.Title
+	}
 	switch {
 	case body == "":
 		return ""

@@ -16,11 +16,11 @@
       <system-out>FAIL seed 7105155505416713 invalid runs/x&#xA;</system-out>
     </testcase>
     <testcase name="undecided" classname="faultline.outcomes" time="1.000">
-      <error message="Inconclusive for raft: nothing succeeded." type="unknown">Inconclusive for raft: nothing succeeded.&#xA;What this means: The run says nothing about the system, because it could have missed a bug.&#xA;Next step: This run proves nothing. If the machine was busy, repeat the run on an idle one.&#xA;Repeat: faultline run --bug unknown --seed 2634813338487361&#xA;Report: runs/x/index.html&#xA;</error>
+      <error message="Inconclusive for raft: nothing succeeded." type="unknown">Inconclusive for raft: nothing succeeded.&#xA;Next step: This run proves nothing. If the machine was busy, repeat the run on an idle one.&#xA;Repeat: faultline run --bug unknown --seed 2634813338487361&#xA;Report: runs/x/index.html&#xA;</error>
       <system-out>UNKNOWN seed 2634813338487361 unknown runs/x&#xA;</system-out>
     </testcase>
     <testcase name="broken" classname="faultline.outcomes" time="1.000">
-      <error message="no engine" type="not tested">no engine&#xA;What this means: The history may or may not contain an anomaly.&#xA;Next step: Remove the cause of this error. The command `faultline doctor` checks what this machine needs.&#xA;Repeat: faultline run --bug broken --seed 6243625999161425&#xA;</error>
+      <error message="no engine" type="not tested">no engine&#xA;Next step: Remove the cause of this error. The command `faultline doctor` checks what this machine needs.&#xA;Repeat: faultline run --bug broken --seed 6243625999161425&#xA;</error>
       <system-out>ERROR seed 6243625999161425 unknown &#xA;</system-out>
     </testcase>
     <testcase name="busy" classname="faultline.outcomes" time="2.000">
