@@ -60,7 +60,7 @@ func TestAPassHasTheWarningsOfTheCommand(t *testing.T) {
 	o := &output{TB: t}
 	report(o, faultline.Run{Results: results, Folder: t.TempDir()})
 	for _, want := range []string{
-		"warning: the first warning", "warning: the third warning", "note: a note", "Not exercised: no snapshot was sent",
+		"Warning: the first warning", "Warning: the third warning", "Note: a note", "Not exercised: no snapshot was sent",
 		"The machine was overloaded", "No fail-over happened",
 	} {
 		if o.failed || !strings.Contains(o.text, want) || !strings.Contains(command.String(), want) {

@@ -60,10 +60,11 @@ func WriteText(w io.Writer, s Source, o TextOptions) error {
 		return x.brief(o.Report, screen).WriteText(w, screen)
 	}
 	v := x.verdict()
-	last, others := x.beside(v).Split(render.Outage, render.NextStep)
+	next, others := x.beside(v).Split(render.NextStep)
+	outage, others := others.Split(render.Outage)
 	ending := render.Ending{
 		render.Path{Label: "folder", Text: o.Folder}, render.Path{Label: "report", Text: o.Report},
-		render.Command{Label: "reproduce", Text: x.whole.r.Reproduce}, last, v,
+		render.Command{Label: "reproduce", Text: x.whole.r.Reproduce}, next, outage, v,
 	}
 	return render.Document{x.details(others, screen), render.Gap{}, ending}.WriteText(w, screen)
 }

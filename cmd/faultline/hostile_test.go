@@ -266,7 +266,7 @@ func TestUnrequestedAnswersAreNotPrinted(t *testing.T) {
 	}
 	t.Setenv("FAULTLINE_SECRET", "secret")
 	cmd := exec.CommandContext(t.Context(), "faultline", "run", "--system", "./x.yaml", "--nodes", l.Addr().String(), "--time", "1s",
-		"--keys", "1", "--opt", "user=tester", "--opt", "password-env=FAULTLINE_SECRET")
+		"--keys", "1", "--opt", "user=tester", "--opt", "password-env=FAULTLINE_SECRET", "--verbose")
 	cmd.Dir = dir
 	out, _ := cmd.CombinedOutput() // the verdict does not matter
 	if text := string(out); !strings.Contains(text, "operations") || strings.Contains(text, "dGVzdGVyOnNlY3JldA==") {

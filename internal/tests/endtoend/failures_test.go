@@ -154,7 +154,7 @@ func TestASuiteTellsOneStoryAndItsCause(t *testing.T) {
 	requireInEach(t, outputs, m.Cases[0].Failure.Story[0].Text, "Violated rule",
 		"The store with the bug stale-read shows this in 3 of 3 runs, and the store without it in 0 of ",
 		"It does not need the workload lock", "faultline run --system raft --workload register ")
-	link := `<td class="way failed"><a href="#report-1">FAIL</a></td>`
+	link := `<td class="invalid" data-column="partition"><a href="#report-1" rel="noreferrer">FAIL</a></td>`
 	report := `<li id="report-1" data-page="../` + filepath.Base(m.Cases[0].Failure.Folder) + `/index.html">`
 	if !strings.Contains(page.String(), link) || !strings.Contains(page.String(), report) {
 		t.Errorf("no cell of the table links the report:\n%s", text.String())
@@ -173,7 +173,7 @@ func TestCacheAsideHasItsOwnStory(t *testing.T) {
 	}
 	outputs := reportsOf(t, run.Folder)
 	requireInEach(t, outputs, "with the strategy write-through left an old value in the cache",
-		"The writes of 49 and 50 overlapped.", "reads k1 directly from the store, and gets 50", "--opt strategy=lease")
+		"writes of 49 and 50 overlapped.", "reads k1 directly from the store, and gets 50", "--opt strategy=lease")
 	page := map[string]string{"the page": outputs[rundir.IndexFile]}
 	requireInEach(t, page, "<b>client 1</b>", "<b>client 9</b>", "<b>cache</b>", "<b>store</b>", `class="pin op wrong"`)
 	if strings.Contains(page["the page"], "<b>n1</b>") {

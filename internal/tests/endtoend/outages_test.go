@@ -90,14 +90,15 @@ func TestReportsShowAnOutageAlsoInARunOfAnEarlierRelease(t *testing.T) {
 	if err := reports.Text(&text, source.Results, source.History, reports.TextOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	if second := strings.Split(text.String(), "\n")[1]; !strings.Contains(second, "No write succeeded for") ||
-		!strings.Contains(second, "Consistency was not tested during partition:n") {
-		t.Errorf("below the headline stands %q", second)
+	lines := strings.Split(strings.TrimSpace(text.String()), "\n")
+	if outage := lines[len(lines)-2]; !strings.Contains(outage, "No write succeeded for") ||
+		!strings.Contains(outage, "Consistency was not tested during partition:n") {
+		t.Errorf("beside the headline stands %q", outage)
 	}
 	if err := reports.WriteHTML(&page, source); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{`<p class="note">No write succeeded`, "cannot reach", "led until then", `class="refused"`} {
+	for _, want := range []string{`<dt>Outage</dt><dd><span class="limit">No write succeeded`, "cannot reach", "led until then", `class="refused"`} {
 		if !strings.Contains(page.String(), want) {
 			t.Errorf("the page lacks %q", want)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/run/judge"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -50,8 +51,8 @@ func TestTheFailureOfSeveralWorkloadsNamesItsCauseOnce(t *testing.T) {
 		Explanations: []rundir.Explanation{{Anomaly: "lost", Text: "The setting."}},
 	}
 	whole := judge.Combine(rundir.Test{}, []rundir.Results{own, own})
-	if got := reports.FailureOf(reports.Source{Results: whole}).Cause; got != "The setting." {
-		t.Errorf("got %q", got)
+	if got, _ := reports.FailureOf(reports.Source{Results: whole}).Statements.Split(render.Cause); len(got) != 1 || got[0].Text != "The setting." {
+		t.Errorf("got %+v", got)
 	}
 }
 
