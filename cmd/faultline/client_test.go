@@ -31,7 +31,7 @@ func TestIntegrationClient(t *testing.T) {
 		o := faultline(t, bin, t.TempDir(), "run", "--system", "redis", "--client", "python3 sentinel_lock.py "+c.promise, "--workload", "lock",
 			"--nemesis", "pause:clients,client:cut,client:kill", "--time", "9s", "--interval", "9s", "--rate", "100", "--seed", "1",
 			"--opt", "ttl=500ms", "--opt", "hold=100ms", "--opt", "timeout=1s", "--opt", "down-after=10s", "--opt", "pause.for=1500ms", "--opt", "client.for=1500ms",
-			"--opt", "client-dir="+dir, "--opt", c.where).want(t, c.code)
+			"--opt", "client-dir="+dir, "--opt", c.where, "--verbose").want(t, c.code)
 		if !strings.Contains(o.out, c.says) || strings.Count(o.out, "  took effect, reverted") < 3 || strings.Contains(o.out, "not verified") {
 			t.Errorf("%s: expected %q, and three faults that took effect and were reverted:\n%s", c.where, c.says, o.out)
 		}

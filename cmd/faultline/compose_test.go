@@ -25,8 +25,9 @@ func TestIntegrationCompose(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := func(code int, flags string) string {
-		args := strings.Fields("run --workload set --rate 200 --seed 1 " + flags)
-		return faultline(t, bin, t.TempDir(), append(args, "--system", system)...).want(t, code).out
+		args := strings.Fields("run --workload set --rate 200 --seed 1 --verbose " + flags)
+		out := faultline(t, bin, t.TempDir(), append(args, "--system", system)...).want(t, code).out
+		return strings.Join(strings.Fields(out), " ")
 	}
 	out := run(1, "--nemesis kill:main --time 5s --opt kill.for=500ms --opt kill.interval=2s")
 	if !strings.Contains(out, "lost") || !strings.Contains(out, "kill never took effect on replica") {
@@ -105,7 +106,7 @@ func TestIntegrationComposeSparesProject(t *testing.T) {
 	}
 	before := filesIn(t, project)
 	o := faultline(t, bin, results, "run", "--system", filepath.Join(project, "faultline.yaml"), "--workload", "set",
-		"--nemesis", "disk:lose-unsynced", "--time", "8s", "--interval", "3s", "--opt", "disk.for=500ms", "--rate", "200").want(t, 0)
+		"--nemesis", "disk:lose-unsynced", "--time", "8s", "--interval", "3s", "--opt", "disk.for=500ms", "--rate", "200", "--verbose").want(t, 0)
 	if after := filesIn(t, project); !maps.Equal(before, after) {
 		t.Errorf("the project has changed from\n%v\nto\n%v", before, after)
 	}
