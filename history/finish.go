@@ -77,6 +77,7 @@ func (l *loader) finish() error {
 
 func (l *loader) noteTheRest() {
 	o, s := &l.h.origin, &l.clients
+	o.startsAtZero = l.fields.ReadsZero
 	if o.uninvoked {
 		l.note("the file has no invocations, so it does not show the order of the operations in real time")
 	}

@@ -35,6 +35,8 @@ func (l *loader) keyAt(t *syntax.Tape, at int) string {
 		return ""
 	case n.Kind == syntax.Int:
 		return l.keys.ofInt(l, n.N)
+	case l.isFractionInCSV(t, at): // the releases 1.1 and 1.10 are different keys
+		return l.keys.of(l, string(t.Text(at)))
 	case t.IsText(at):
 		if o := l.keys.owners[string(t.Text(at))]; o.kind == syntax.String && !l.fields.Latin {
 			return o.name

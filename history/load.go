@@ -140,7 +140,7 @@ func (l *loader) load(inputs []Input) (*History, error) {
 	})
 	l.h, l.joined, l.endLine = &l.b.h, len(inputs) > 1, true
 	l.times = times{last: noTime, rising: true, steady: true}
-	l.values.steps.of = &l.h.txns
+	l.values.steps.of, l.values.spellings = &l.h.txns, map[any]string{}
 	for _, in := range inputs {
 		l.size += int64(sizeOf(in.Reader))
 	}

@@ -11,6 +11,7 @@ import (
 type origin struct {
 	format string
 	notes  []string
+	doubt  string
 	files  []string
 	file   []uint16           // per event: its index in files; nil if there is only one
 	lines  []int32            // per event: its line; nil if event i is in line i+1
@@ -21,7 +22,7 @@ type origin struct {
 	name    func(Process) string // nil unless the processes belong to clients with names
 	meaning func(any) any        // nil unless the values were renamed
 
-	untimed, uninvoked, anonymous, oneRecord bool
+	untimed, uninvoked, anonymous, oneRecord, startsAtZero bool
 }
 
 // Format returns the format from which Load or Decode read h, or "".
@@ -30,6 +31,12 @@ func (h *History) Format() string { return h.origin.format }
 // Notes returns what Load assumed or ignored, one sentence each. The caller must not change the
 // slice.
 func (h *History) Notes() []string { return h.origin.notes }
+
+// Doubt returns why the values of h may not be those that its file means, or "".
+func (h *History) Doubt() string { return h.origin.doubt }
+
+// StartsAtZero reports whether h has the form of Porcupine's example of a register, whose initial value is 0.
+func (h *History) StartsAtZero() bool { return h.origin.startsAtZero }
 
 // HasTimes reports whether the times of h were measured. If not, they only order the events, and
 // must not be shown as times.

@@ -183,9 +183,9 @@ func (l *loader) describeInvocation(t *syntax.Tape, c *client, e *Event, name *g
 	case mops != 0:
 		e.Value = l.transaction(t, mops, c.group)
 	case name.Class == guess.Swaps && f.At[guess.RoleExpected] != 0 && (at == 0 || t.Nodes[at].Kind != syntax.List):
-		e.Value = l.ready(l.h.pair(l.valueAt(t, f.Take(t, guess.RoleExpected)), l.valueAt(t, cmp.Or(f.Take(t, guess.RoleNew), at))))
+		e.Value = l.ready(l.h.pair(l.valueAt(t, f.Take(t, guess.RoleExpected)), l.argumentAt(t, cmp.Or(f.Take(t, guess.RoleNew), at))))
 	default:
-		e.Value = l.ready(l.valueAt(t, at))
+		e.Value = l.ready(l.argumentAt(t, at))
 	}
 	return c, name, nil
 }

@@ -15,6 +15,7 @@ type values struct {
 	steps, called steps
 	text          []byte
 	grouping      guess.Grouping // of the values in CSV
+	spellings     map[any]string // how each fraction in CSV was first written as an argument
 
 	observedAlways        bool // invocations have the field observed too
 	shared                bool // some field is both the argument and the result
@@ -47,6 +48,28 @@ func (l *loader) valueAt(t *syntax.Tape, at int) Value {
 		l.fields.Fail(err)
 	}
 	return v
+}
+
+// isFractionInCSV reports whether a node is a cell such as 1.10, which may be a number or a text.
+func (l *loader) isFractionInCSV(t *syntax.Tape, at int) bool {
+	if l.fields.Syntax != syntax.CSV || t.Nodes[at].Kind != syntax.Number {
+		return false
+	}
+	_, isFloat := l.fields.Plain(at).(float64)
+	return isFloat
+}
+
+// argumentAt is like valueAt. It notices if two updates spell one fraction differently, and so may mean two values.
+func (l *loader) argumentAt(t *syntax.Tape, at int) Value {
+	if l.isFractionInCSV(t, at) && l.h.origin.doubt == "" {
+		number, text := l.fields.Plain(at), string(t.Text(at))
+		if first := cmp.Or(l.values.spellings[number], text); first != text {
+			l.h.origin.doubt = fmt.Sprintf("%s in line %d is the same number as %s; if they are different values, "+
+				"put a letter before each, as in v%[1]s, and otherwise spell them alike", text, l.line, first)
+		}
+		l.values.spellings[number] = text
+	}
+	return l.valueAt(t, at)
 }
 
 // resultAt is like valueAt. A pair that repeats the argument shares its memory.

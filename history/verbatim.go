@@ -34,7 +34,7 @@ func (l *loader) verbatimArgument(t *syntax.Tape, at int) Value {
 	if expected, wanted, ok := l.fields.ExpectedAndNew(t, at); ok {
 		return l.h.pair(l.valueAt(t, expected), l.valueAt(t, wanted))
 	}
-	return l.valueAt(t, at)
+	return l.argumentAt(t, at)
 }
 
 // verbatimResult returns the node of the result in a completion, or 0. Beside an output, the field "value" may repeat

@@ -125,6 +125,10 @@ func (o Options) conclude(h *history.History, r checker.Result) checker.Result {
 	if reason := o.incomplete(h); reason != "" {
 		r.Verdict, r.Reason = checker.Merge(r.Verdict, checker.Unknown), reason
 	}
+	if r.Verdict == checker.Valid && h.Format() == "faultline" && !h.Ended {
+		r.Notes = append(r.Notes, `the last line is not {"end":true}; if a run was killed, or the file was cut off, `+
+			"the missing operations may have anomalies")
+	}
 	addLines(h, &r)
 	return r
 }
@@ -139,6 +143,9 @@ func begin(ctx context.Context, h *history.History, o Options) (*job, view, erro
 		return j, view{}, err
 	}
 	j.Format = cmp.Or(h.Format(), j.Format)
+	if j.Initial == "" && h.StartsAtZero() {
+		j.Initial = "0"
+	}
 	v, err := j.chooseModel(ctx, view{h: h})
 	if err == nil {
 		err = j.chooseLevel()
@@ -200,6 +207,9 @@ const (
 
 // doubted returns r, or an unknown verdict if there are doubts.
 func (j *job) doubted(r checker.Result) checker.Result {
+	if doubt := j.source.Doubt(); doubt != "" {
+		j.doubts = append(j.doubts, doubt)
+	}
 	if len(j.doubts) > 0 {
 		r.Verdict, r.Anomalies, r.Totals = checker.Unknown, nil, nil
 		r.Reason, r.Detail = checker.Short(strings.Join(j.doubts, "; ")), nil
@@ -209,7 +219,11 @@ func (j *job) doubted(r checker.Result) checker.Result {
 
 // doubtOrder adds a doubt if the verdict depends on an order that h does not show.
 func (j *job) doubtOrder(h *history.History, r checker.Result) {
+	needsTimes := j.Level == linearizable || j.guarantee.Bound > 0 || strings.HasPrefix(j.Level, "strict-")
 	switch verdict := r.Verdict; {
+	case verdict == checker.Valid && needsTimes && h.Tied() && h.Invoke(0) == h.Invoke(h.Len()-1):
+		j.doubts = append(j.doubts, "the times are equal, so no operation comes before another one: record more precise times; "+
+			"a spreadsheet rounds long numbers to a form such as 1.79953E+12")
 	case j.kind.name == Transactions || j.kind.name == bank || j.kind.name == uniqueIDs || verdict == checker.Unknown:
 	case !h.HasInvocations() && (j.Level == linearizable || verdict == checker.Invalid && !j.timeless(r)):
 		j.doubts = append(j.doubts, fmt.Sprintf("the history does not show when its operations began, and the verdict depends on that; "+

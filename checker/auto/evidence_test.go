@@ -463,3 +463,49 @@ func TestEveryIgnoredFieldIsNamed(t *testing.T) {
 	wrapped := `{"initial":5,"run":{"seed":1,"ops":[` + records("op:put value:1; op:get value:1") + `]},"final":1}`
 	expectResult(t, "a wrapper", wrapped, `> valid: around the events: "seed", "initial", "final"`)
 }
+
+func TestFilesOfSpreadsheets(t *testing.T) {
+	t.Parallel()
+	const header, mark = "key,op,value,start_ms,end_ms\n", "\ufeff"
+	const twoWrites, rounded = "x,write,1,0,10\nx,write,2,20,30\n", ",1.79953E+12,1.79953E+12\n"
+	for text, want := range map[string]string{
+		"x,write,1" + rounded + "x,write,2" + rounded + "x,read,1" + rounded: "unknown: record more precise times",
+		"x,write,1" + rounded + "x,read,7" + rounded:                         "invalid",
+		"x,write,1,0,10\nx,read,1,10,20\n":                                   "valid",
+
+		twoWrites + mark + "x,read,2,40,50\n":                          "valid",
+		twoWrites + "x,read,2,32,34\n" + mark + "x,read,,40,50\n":      "invalid",
+		twoWrites + mark + header + "x,read,1,40,50\n":                 "invalid",
+		twoWrites + mark + "# the second export\nx,read,2,40,50\n":     "valid",
+		"1.1,write,a,0,10\n1.10,write,b,20,30\n1.1,read,a,40,50\n":     "valid",
+		"x,write,1.1,0,10\nx,write,\"1.10\",20,30\nx,read,1.1,40,50\n": "unknown: 1.10 in line 3 is the same number as 1.1",
+		"x,write,2.50,0,10\nx,read,2.5,40,50\n":                        "valid",
+	} {
+		expectResult(t, text, mark+header+text, "> "+want)
+	}
+}
+
+func TestPorcupinesRegisterStartsAtZero(t *testing.T) {
+	t.Parallel()
+	const write = `{"ClientId":0,"Input":{"Op":false,"Value":42},"Call":10,"Output":0,"Return":20}`
+	read := func(at, value int) string {
+		return fmt.Sprintf(`{"ClientId":1,"Input":{"Op":true,"Value":0},"Call":%d,"Output":%d,"Return":%d}`, at, value, at+5)
+	}
+	expectResult(t, "0 before the write", "["+read(0, 0)+","+write+","+read(30, 42)+"]", "> valid: initial value 0")
+	expectResult(t, "0 after the write", "["+write+","+read(30, 0)+"]", "> invalid")
+}
+
+func TestAHistoryWithoutItsLastLineGetsANote(t *testing.T) {
+	t.Parallel()
+	const text = `{"index":0,"time":1,"process":0,"type":"invoke","f":"write","key":"k","value":1}
+{"index":1,"time":2,"process":0,"type":"ok","f":"write","key":"k","value":1}
+{"index":2,"time":3,"process":0,"type":"invoke","f":"read","key":"k","value":null}
+{"index":3,"time":4,"process":0,"type":"ok","f":"read","key":"k","value":1}
+`
+	for end, hasNote := range map[string]bool{"": true, `{"end":true}`: false} {
+		r, err := checkText(t, text+end, history.Names{}, auto.Options{})
+		if err != nil || strings.Contains(fmt.Sprint(r.Notes), "the last line is not") != hasNote {
+			t.Errorf("ending with %q: got the notes %q, %v", end, r.Notes, err)
+		}
+	}
+}

@@ -109,6 +109,9 @@ type File struct {
 type Fields struct {
 	Options
 	File
+	// ReadsZero is set if a get, named by a code of Porcupine's examples, has returned 0, and the values are Go's integers.
+	ReadsZero bool
+
 	decoded
 	remarks
 

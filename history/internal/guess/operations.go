@@ -124,6 +124,8 @@ func (f *Fields) codedName(t *syntax.Tape, at int) (*OperationName, error) {
 				"0 or true get, 1 or false put, 2 append; --op CODE=NAME sets others")
 		}
 		f.coded = true
+		in, out := t.Nodes[f.At[RoleInput]], t.Nodes[f.At[RoleOutput]]
+		f.ReadsZero = f.ReadsZero || name == "get" && in.Kind == syntax.Int && out.Kind == syntax.Int && out.N == 0
 		return f.OperationName([]byte(name)), nil
 	}
 	return nil, fmt.Errorf("expected the name of an operation, such as \"read\", found %s; "+

@@ -28,7 +28,7 @@ func header(line []byte, isField func(name []byte) bool) (separator byte, names 
 	for _, separator := range []byte(",;\t|") {
 		names, fields := bytes.Split(line, []byte{separator}), 0
 		for i, name := range names {
-			if names[i] = bytes.Trim(name, " \t\r\"'#\u00a0"); isField(names[i]) {
+			if names[i] = bytes.Trim(name, " \t\r\"'#\u00a0"+ByteOrderMark); isField(names[i]) {
 				fields++
 			}
 		}
@@ -70,6 +70,9 @@ func (r *Reader) nextRow() error {
 		}
 	}
 	for {
+		if bytes.HasPrefix(r.buf[r.next:], []byte(ByteOrderMark)) { // of a file that was appended
+			r.next += len(ByteOrderMark)
+		}
 		r.begin()
 		end, ended := r.split()
 		if !ended {
