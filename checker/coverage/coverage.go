@@ -35,7 +35,8 @@ const (
 	rivals = 4
 	// restarts also requires that a lock is held across a restart in which the servers may lose it.
 	restarts = 5
-	// substantial also requires more than a handful of successes during faults.
+	// substantial also requires more than a handful of successes during faults, and applies the rule of restarts to
+	// the scenarios of a built-in lock.
 	substantial = 6
 )
 
@@ -83,6 +84,8 @@ type Options struct {
 	// LossyRestart and LossyPowerCut are set if the servers may lose a lock in such a fault.
 	LossyRestart  bool `json:"-"`
 	LossyPowerCut bool `json:"-"`
+	// BuiltInLock is set if faultline's own client takes the locks, on nodes that faultline has started.
+	BuiltInLock bool `json:"-"`
 	// Failover is how long the system may be unavailable after it has lost its leader, or 0 if that is unknown.
 	Failover time.Duration `json:"-"`
 	// RateLimited says that the run's rate kept the clients from working faster. It affects only the advice.
@@ -320,7 +323,7 @@ func (m *measure) all() {
 	if slices.Contains(m.h.Fs(), "acquire") {
 		m.contention()
 		m.expired()
-		m.heldAcrossRestart(longerHolds)
+		m.heldAcrossRestart(!m.o.BuiltInLock, longerHolds)
 	} else {
 		m.overlap()
 	}

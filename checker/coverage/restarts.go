@@ -29,7 +29,7 @@ func RestartRules(h *history.History, o Options) (rules []Rule, notes []string) 
 	}
 	o.Version = cmp.Or(o.Version, Current())
 	m := measure{o: o, h: h, spans: faults.Spans(h)}
-	m.heldAcrossRestart(longerLease)
+	m.heldAcrossRestart(!o.BuiltInLock || m.since(substantial), m.longerLease)
 	return m.d.Rules, m.notes
 }
 
@@ -38,14 +38,19 @@ func longerHolds(restart time.Duration) string {
 	return fmt.Sprintf("--opt ttl=%v and --opt hold=%[1]v", max(time.Second, restartsPerHold*restart).Round(time.Second))
 }
 
-// longerLease returns the option with which the hold of a scenario outlasts a restart.
-func longerLease(restart time.Duration) string {
-	return fmt.Sprint("--opt ttl=", max(time.Second, restartsPerLease*restart).Round(time.Second))
+// longerLease returns the options with which the hold of a scenario outlasts a restart.
+func (m *measure) longerLease(restart time.Duration) string {
+	lease := fmt.Sprint("--opt ttl=", max(time.Second, restartsPerLease*restart).Round(time.Second))
+	if m.o.BuiltInLock { // its holder gives up if the restart interrupts an update of the data
+		return lease + " and --opt data=outside"
+	}
+	return lease
 }
 
 // heldAcrossRestart requires that a lock outlasts a restart in which the servers may lose it. Otherwise even servers
-// without a disk would pass. Faults such as kill are meant to outlast a lease, so they only get a note.
-func (m *measure) heldAcrossRestart(remedy func(restart time.Duration) string) {
+// without a disk would pass. Faults such as kill are meant to outlast a lease, so they only get a note. So does every
+// fault if the rule is not required, as for the random holds of a built-in lock, whose run is a test of the servers.
+func (m *measure) heldAcrossRestart(required bool, remedy func(restart time.Duration) string) {
 	harmless := func(s faults.Span) bool {
 		loses := m.o.LossyRestart && s.Crashes() || m.o.LossyPowerCut && s.Traits().Has(traits.PowerCut)
 		return !loses || !s.TookEffect || !m.stopsHalf(s)
@@ -56,15 +61,19 @@ func (m *measure) heldAcrossRestart(remedy func(restart time.Duration) string) {
 	}
 	tested := slices.ContainsFunc(lossy, m.contestedAfter)
 	brief := slices.IndexFunc(lossy, func(s faults.Span) bool { return s.Kind() == "restart" || s.Traits().Has(traits.PowerCut) })
-	if brief < 0 {
+	s := lossy[max(brief, 0)]
+	took := (m.servesAgain(s) - s.Start).Round(100 * time.Millisecond)
+	if brief < 0 || !required {
+		next := "the fault restart tests that"
+		if brief >= 0 {
+			next = "use " + remedy(took)
+		}
 		if !tested {
-			m.notes = append(m.notes, "no lock was held across "+lossy[0].Spec()+", so the run does not show whether "+
-				"the servers keep their locks; the fault restart tests that")
+			m.notes = append(m.notes, "no lock was held across "+s.Spec()+", so the run does not show whether "+
+				"the servers keep their locks; "+next)
 		}
 		return
 	}
-	s := lossy[brief]
-	took := (m.servesAgain(s) - s.Start).Round(100 * time.Millisecond)
 	m.rule(tested, "a client asks for a lock that was held across a restart", strconv.FormatBool(tested), fmt.Sprintf(
 		"no lock was held across %s, which took %v, so servers that lose their locks would pass: use %s",
 		s.Spec(), took, remedy(took)))
@@ -91,6 +100,10 @@ func (m *measure) contestedAfter(s faults.Span) bool {
 		switch h.F(i) {
 		case "release":
 			delete(holders, key)
+		case "update":
+			if m.o.BuiltInLock && h.Type(i) != history.OK { // the holder gives up, and may never release the lock
+				delete(holders, key)
+			}
 		case "acquire":
 			tried := h.Invoke(i)
 			if h.Type(i) == history.OK && tried < again && !releasedDuring(h, i) { // it has waited for the servers

@@ -28,6 +28,7 @@ func coverageOf(w workloads.Workload, t rundir.Test) checker.Checker {
 	need := t.Coverage
 	need.Nodes, need.Failover = t.Serving(), t.About.Failover
 	need.LossyRestart, need.LossyPowerCut = mayLoseLocks(t)
+	need.BuiltInLock = t.Addresses == "" && t.Client == ""
 	if t.Scenario != "" {
 		return fixedRules(func(h *history.History) ([]coverage.Rule, []string) {
 			ofRestarts, notes := coverage.RestartRules(h, need)
@@ -57,11 +58,11 @@ func coverageOf(w workloads.Workload, t rundir.Test) checker.Checker {
 	})
 }
 
-// mayLoseLocks reports in which faults the servers of a user's lock may lose it. Of running servers without documented
+// mayLoseLocks reports in which faults the servers of a lock may lose it. Of running servers without documented
 // risks nothing is known. A lock with fencing tokens allows a second holder anyway.
 func mayLoseLocks(t rundir.Test) (inRestart, inPowerCut bool) {
 	switch {
-	case t.Addresses == "" && t.Client == "", t.Promise.Lock == string(locks.FencedData):
+	case t.Promise.Lock == string(locks.FencedData):
 		return false, false
 	case t.Addresses != "" && len(t.About.Risks) == 0:
 		return true, true

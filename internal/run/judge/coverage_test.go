@@ -165,7 +165,7 @@ func TestWhoseServersMayLoseLocks(t *testing.T) {
 		"servers that forget":  {rundir.Test{Client: "lock", About: forgets}, true},
 		"servers that persist": {rundir.Test{Addresses: "a:1", About: persists}, false},
 		"a fencing token":      {rundir.Test{Addresses: "a:1", Promise: checker.Promise{Lock: "fenced-data"}}, false},
-		"a built-in test":      {rundir.Test{About: forgets}, false},
+		"a built-in test":      {rundir.Test{About: forgets}, true},
 	} {
 		if inRestart, inPowerCut := mayLoseLocks(c.test); inRestart != c.want || inPowerCut != c.want {
 			t.Errorf("%s: got %v and %v", name, inRestart, inPowerCut)
@@ -205,5 +205,36 @@ func TestAScenarioWarnsOfAKillThatOutlastsTheLease(t *testing.T) {
 	r := coverageOf(lock.Workload(), e.Test).Check(t.Context(), e.History)
 	if r.Verdict != checker.Valid || !strings.Contains(fmt.Sprint(r.Notes), "no lock was held across kill") {
 		t.Errorf("got %v with the notes %q", r.Verdict, r.Notes)
+	}
+}
+
+func TestABuiltInLockMustBeHeldAcrossALossyRestartToo(t *testing.T) {
+	const restart = `1 n1 acquire k {"lease_ns":9000000000}; 2-6 restart n1+n2+n3;`
+	const missing = "no lock was held across restart, which took 5s, so servers that lose their locks would pass: " +
+		"use --opt ttl=10s and --opt data=outside"
+	forgets := rundir.About{Risks: []rundir.Risk{{Needs: []cause.Event{cause.Crash}, Bound: cause.Bound{RollsBack: true}}}}
+	for name, c := range map[string]struct {
+		later   string
+		version int
+		reason  string
+	}{
+		"B tries within the lease":     {later: "8 n2 acquire! k {}"},
+		"B tries only after the lease": {later: "11 n2 acquire k {}", reason: missing},
+		"A has given up":               {later: "3 n1 update! k {}; 8 n2 acquire k {}", reason: missing},
+		"a stored run stays valid":     {later: "11 n2 acquire k {}", version: 5},
+	} {
+		e := evidenceOf(t, restart+c.later)
+		e.Test.Scenario, e.Test.About, e.Test.Coverage = "free", forgets, coverage.Options{Version: c.version}
+		r := coverageOf(lock.Workload(), e.Test).Check(t.Context(), e.History)
+		if r.Reason != c.reason || (r.Verdict == checker.Valid) != (c.reason == "") {
+			t.Errorf("%s: got %v: %s", name, r.Verdict, r.Reason)
+		}
+	}
+
+	random := evidenceOf(t, restart+"11 n2 acquire k {}")
+	random.Test.About = forgets
+	r := coverageOf(lock.Workload(), random.Test).Check(t.Context(), random.History)
+	if strings.Contains(r.Reason, "held across") || !strings.Contains(fmt.Sprint(r.Notes), "no lock was held across restart") {
+		t.Errorf("random holds need a note instead of the rule; got %q with the notes %q", r.Reason, r.Notes)
 	}
 }

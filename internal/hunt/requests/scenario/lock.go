@@ -252,9 +252,12 @@ func (s lockScript) contested() bool { return s.Long || s.insists || s.Lengthy |
 
 // overstay delays A's release of a lost lock until the rivals hold it. A wrong release then frees their lock.
 func (l *lockPlay) overstay(ctx context.Context) {
-	if l.outcome.Renews {
+	switch {
+	case l.outcome.Renews:
 		l.requests.Note(l.a.worker, "A stops relying on its lock")
-	} else {
+	case l.a.hold.Load() == nil: // an operation has ended without a reply
+		l.requests.Note(l.a.worker, "A gives up")
+	default:
 		l.requests.Note(l.a.worker, "A's lease is over")
 	}
 	l.visited.Store(false)
