@@ -29,6 +29,7 @@ notes:
 defaults:
   on: docker
   expect: any
+  retries-unknown: 1 # on a busy machine, too few operations may succeed
 
 x-situations:
   - &entries

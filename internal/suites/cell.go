@@ -133,7 +133,7 @@ func (c CaseSummary) happened(o Outcome) string {
 	switch {
 	case c.State == Untested:
 		return "could not be tested"
-	case c.State == Undecided:
+	case c.State == Undecided, o.Results.Verdict == checker.Unknown && c.State.Allowed():
 		why := cmp.Or(c.Expect.untested(o.Results), verdict.Incomplete(o.Results), o.Results.Why())
 		return joined("; ", "no verdict: "+checker.Short(strings.TrimSuffix(why, ".")), damage)
 	case damage == "" && c.State == Unexpected:

@@ -121,7 +121,7 @@ func (o Outcome) shown() State { return o.State.Given(o.Results.Verdict) }
 
 // Given returns how summaries show the state of a run with this verdict.
 func (s State) Given(v checker.Verdict) State {
-	if s == Expected && v == checker.Invalid {
+	if s == Expected && v != checker.Valid {
 		return ExpectedFailure
 	}
 	return s

@@ -32,7 +32,8 @@ const (
 	Skipped    State = "not run"    // not run because of the time budget, an interruption or --fail-fast
 )
 
-// ExpectedFailure is how summaries show a case that is Expected although it is invalid. No file stores this state.
+// ExpectedFailure is how summaries show a case that is Expected although it is invalid, or unknown as its
+// expectation asks. No file stores this state.
 const ExpectedFailure State = "expected failure"
 
 // Allowed reports whether a run or a case has a result that its suite allows, so that the exit code stays 0.
@@ -66,6 +67,8 @@ type Try struct {
 	Why    string        `json:"why"`
 	Folder string        `json:"folder,omitempty"`
 	Took   time.Duration `json:"took_ns"`
+	// Verdict is that of the attempt. It is unknown in the journals of older releases.
+	Verdict checker.Verdict `json:"verdict,omitzero"`
 	// Overloaded is set if the run was repeated because of the machine's load.
 	Overloaded bool `json:"overloaded,omitempty"`
 	// NoWinner is set if it was repeated because its election may have had no winner by chance.
@@ -217,7 +220,7 @@ func (x *execution) one(ctx context.Context, i int, seat *seat) {
 	x.set(i, func(o *Outcome) { o.State = Running })
 	for {
 		last := x.try(seat.metered(ctx), c, x.outcomes[i])
-		t := Try{Why: last.Why(c.Expect), Folder: last.Folder, Took: last.Took}
+		t := Try{Why: last.Why(c.Expect), Folder: last.Folder, Took: last.Took, Verdict: last.Results.Verdict}
 		if why := c.Expect.acceptance.secondChance(last); why != "" {
 			t.Why, t.NoWinner = why, true
 		} else if x.repeatsOverloaded(last) || seat.hasOverloaded(last) {

@@ -35,6 +35,7 @@ defaults:
   workload: lock
   opts: {ttl: 4s, hold: 400ms, data: outside} # ZooKeeper's sessions last 4 s too
   expect: any
+  retries-unknown: 1 # on a busy machine, too few operations may succeed
 
 x-situations:
   # Clients at every node want the same lock. The partition outlasts a fail-over and then a lease.

@@ -70,7 +70,7 @@ type Case struct {
 
 // Expect is the expected result of a run.
 type Expect struct {
-	// If Any is true, every verdict is accepted.
+	// If Any is true, a run may be valid or invalid. A run without a verdict never passes.
 	Any     bool
 	Verdict checker.Verdict
 	// Documented lets a run show documented behaviour instead of being valid, if the system has kept its promise.
@@ -123,7 +123,11 @@ func (e Expect) Met(r rundir.Results) bool { return e.fits(r) && e.untested(r) =
 
 // fits reports whether the verdicts and the anomalies are as expected.
 func (e Expect) fits(r rundir.Results) bool {
-	if r.Error != "" || !e.Any && r.Verdict != e.Verdict && !e.tolerates(r) || e.breaksPromise(r) {
+	accepted := r.Verdict == e.Verdict || e.tolerates(r)
+	if e.Any {
+		accepted = r.Verdict != checker.Unknown
+	}
+	if r.Error != "" || !accepted || e.breaksPromise(r) {
 		return false
 	}
 	counts := r.AnomalyCounts()

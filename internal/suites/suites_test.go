@@ -512,3 +512,30 @@ func manyAxes(n int) string {
 	}
 	return b.String()
 }
+
+func TestARunWithoutAVerdictIsNeverAPass(t *testing.T) {
+	t.Parallel()
+	for expect, want := range map[string]string{
+		"any": "UNKNOWN 2", "{verdict: any}": "UNKNOWN 2", "valid": "UNKNOWN 2", "invalid": "UNKNOWN 2", "documented": "UNKNOWN 2",
+		"unknown": "XFAIL 0",
+	} {
+		s := read(t, "name: a\nruns: [{name: x, bug: unknown, expect: "+expect+"}]\n")
+		m := Sum(s, Execute(t.Context(), s, Options{Seed: 1, Now: fixed(), Run: busy()}))
+		result := m.Conclusion()
+		if got := fmt.Sprint(m.Cases[0].Shown().Label(), " ", result.ExitCode); got != want || !strings.Contains(result.Headline, "0 of 1") {
+			t.Errorf("expect: %s: got %s, want %s; %s", expect, got, want, result.Headline)
+		}
+	}
+}
+
+func TestAnEarlierAttemptIsMarkedByItsVerdict(t *testing.T) {
+	t.Parallel()
+	run := Outcome{State: Undecided, Tries: []Try{{Verdict: checker.Invalid, Overloaded: true}, {}}}
+	var got string
+	for _, link := range (Summary{}).runLinks(CaseSummary{Runs: []Outcome{run}}) {
+		got += link.Label
+	}
+	if got != "✗??" {
+		t.Errorf("got the marks %s", got)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/render"
@@ -79,10 +80,14 @@ func (m Summary) runLinks(c CaseSummary) (links []runLink) {
 	for _, o := range c.Runs {
 		for _, t := range o.Tries {
 			title := fmt.Sprintf("seed %d, %s, %s", o.Seed, t, t.Took.Round(precision))
-			links = append(links, runLink{m.pageOf(t.Folder), marks()[Undecided], Undecided.Tone(), title})
+			state := Undecided
+			if t.Verdict == checker.Invalid {
+				state = Unexpected
+			}
+			links = append(links, runLink{m.pageOf(t.Folder), marks()[state], state.Tone(), title})
 		}
 		title := fmt.Sprintf("%s: seed %d, %s, %s", c.labelOf(o), o.Seed, o.Results.Verdict, o.Took.Round(precision))
-		links = append(links, runLink{m.pageOf(o.Folder), marks()[o.State], o.State.Tone(), title})
+		links = append(links, runLink{m.pageOf(o.Folder), marks()[o.State], o.shown().Tone(), title})
 	}
 	return links
 }
