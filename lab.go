@@ -37,6 +37,8 @@ type Lab struct {
 
 	// Folder is where runs are stored; default "runs".
 	Folder string
+	// Suite is the name of a folder in Folder, which has the page of the suite that the runs belong to; may be "".
+	Suite string
 	// Program is the executable name shown in commands that reproduce a run; default "faultline".
 	Program string
 	// Keep lets a run use the containers of the previous run. If it is nil, each run creates its
@@ -83,7 +85,7 @@ func (l Lab) knowingImage(ctx context.Context, t Test) Lab {
 func (l Lab) session() runner.Session {
 	return runner.Session{
 		Folder: cmp.Or(l.Folder, "runs"), Program: l.Program, Keep: l.Keep, NoSecondOpinion: l.NoSecondOpinion,
-		Progress: l.Progress, Log: l.Log, Warn: l.Warn, ProcedureOf: procedureOf, Caches: l.caches,
+		Progress: l.Progress, Log: l.Log, Warn: l.Warn, ProcedureOf: procedureOf, Caches: l.caches, Suite: l.Suite,
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"html"
 	"io"
+	"strings"
 	"sync"
 	"time"
 
@@ -21,6 +22,10 @@ import (
 // maxEmbedded is the maximum number of operations in index.html. The workloads share it equally. If a history
 // is longer, the page contains only the operations around its first anomaly.
 const maxEmbedded = 1_250_000
+
+// The timeline shortens long values, such as the polls of a log, so that a report stays small enough to send. The
+// operations share valueBytes equally, but each value may have shortValue bytes, which fill a few lines of its details.
+const valueBytes, shortValue = 8 << 20, 200
 
 // maxInt is the limit for integers that are stored directly in the columns. Larger integers could
 // lose precision in JavaScript.
@@ -293,7 +298,11 @@ func (c *columnWriter) value(v history.Value) {
 	if !ok {
 		id = uint64(len(c.meta.Others))
 		c.others[v] = id
-		c.meta.Others = append(c.meta.Others, valueJSON(c.h.Go(v)))
+		text := valueJSON(c.h.Go(v))
+		if room := max(shortValue, valueBytes/(c.to-c.from)); len(text) > room {
+			text = strings.ToValidUTF8(text[:room], "") + "… (the rest is in the history's file)"
+		}
+		c.meta.Others = append(c.meta.Others, text)
 	}
 	c.uint(id<<2 + codeFirst + codeOther)
 }

@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/reports/internal/reach"
+	"github.com/faultline-dev/faultline/reports/lone"
 	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/sequence"
@@ -82,6 +84,8 @@ type page struct {
 	Rounds                     *roundTables
 	Reach                      *reach.Figure
 	Footer                     string
+	SuitePage                  string        // the address of the page of the run's suite, or ""
+	LoneScript                 template.HTML // removes that link if the page is sent alone
 	Consequences               []consequence
 
 	report
@@ -170,6 +174,9 @@ func WriteHTML(w io.Writer, s Source) error { return guard(func() error { return
 
 func writeHTML(w io.Writer, s Source) error {
 	p, t := newPage(s), pageTemplate()
+	if s.Test != nil && s.Test.Suite != "" && s.Dir != "" {
+		p.SuitePage, p.LoneScript = "../"+url.PathEscape(s.Test.Suite)+"/"+rundir.IndexFile, lone.Script(s.Dir)
+	}
 	out := bufio.NewWriterSize(w, 1<<16)
 	if err := t.ExecuteTemplate(out, "head", p); err != nil {
 		return err

@@ -1,16 +1,20 @@
 package reports
 
 import (
+	"bufio"
 	"context"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/checker/versions"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/citation"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -162,5 +166,33 @@ func TestTheChartOfHoldsHasATimeAxis(t *testing.T) {
 	chart, _, _ = strings.Cut(chart, "</div>")
 	if !strings.Contains(chart, ">0 s</span>") || strings.Count(chart, `<span class="x"`) < 3 {
 		t.Errorf("the chart has no times: %s", chart)
+	}
+}
+
+func TestTheTimelineShortensLongValuesOfALongHistory(t *testing.T) {
+	t.Parallel()
+	long := strings.Repeat("ä", 5000)
+	h, err := history.Of(history.Event{Type: history.Invoke, F: "send", Value: long})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for operations, isWhole := range map[int]bool{100: true, 60_000: false} {
+		c := &columnWriter{h: h, to: operations, w: bufio.NewWriter(io.Discard), others: map[history.Value]uint64{}, meta: &meta{}}
+		c.value(h.In(0))
+		got := c.meta.Others[0]
+		if strings.Contains(got, long) != isWhole || !isWhole && len(got) > 2*shortValue || !utf8.ValidString(got) {
+			t.Errorf("among %d operations, the value has %d bytes: %.300s", operations, len(got), got)
+		}
+	}
+}
+
+func TestNoSourceIsInAnUnpublishedRepository(t *testing.T) {
+	t.Parallel()
+	const published = "https://redis.io/docs/"
+	for address, want := range map[string]int{citation.Finding("a"): 0, citation.Manual() + "a.md": 0, published: 1} {
+		r := rundir.Results{Explanations: []rundir.Explanation{{URL: address}}}
+		if got := causeSources(r); len(got) != want {
+			t.Errorf("%s: got %v", address, got)
+		}
 	}
 }

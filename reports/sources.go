@@ -20,7 +20,7 @@ func causeSources(r rundir.Results) (all []render.Source) {
 		case e.Bug:
 			s.Name = "faultline's description of this bug"
 		}
-		if !seen[s.Address] {
+		if !seen[s.Address] && !citation.IsUnpublished(s.Address) {
 			all, seen[s.Address] = append(all, s), true
 		}
 	}
@@ -31,7 +31,7 @@ func causeSources(r rundir.Results) (all []render.Source) {
 func promiseSources(r rundir.Results) []render.Source {
 	promise, _ := verdict.PromiseOf(&r)
 	address := citation.Safe(promise.URL)
-	if address == "" {
+	if address == "" || citation.IsUnpublished(address) {
 		return nil
 	}
 	return []render.Source{{Name: documentation(r), Address: address}}

@@ -39,6 +39,12 @@
     return Object.assign(document.createElement('iframe'), { title: title.textContent, sandbox: 'allow-scripts', srcdoc });
   };
 
+  const display = (content) => {
+    dialog.children[1]?.remove();
+    dialog.append(content);
+    if (!dialog.open) dialog.showModal();
+  };
+
   // show makes the dialog agree with the address.
   const show = async () => {
     const [hash, id, anchor = ''] = parse(location.hash), item = id && document.getElementById(id);
@@ -49,11 +55,10 @@
     }
     title.textContent = item.firstElementChild.textContent;
     if (isAtHome) Object.assign(fullReport, { hidden: false, href: item.dataset.page });
+    display(paragraph('Opening the report…'));
     const content = await contentOf(item, anchor).catch((e) => paragraph('The report cannot be shown: ' + e.message));
     if (location.hash !== hash) return; // the reader has moved on
-    dialog.children[1]?.remove();
-    dialog.append(content);
-    if (!dialog.open) dialog.showModal();
+    display(content);
     content.addEventListener('load', () => content.focus(), { once: true }); // the arrow keys then scroll the report
   };
 

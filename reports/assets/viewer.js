@@ -812,7 +812,11 @@
       $('drawing').replaceChildren(frame);
     };
     const named = () => links.find((link) => link.hash === location.hash);
-    window.addEventListener('message', (e) => { if (e.source === frame.contentWindow && e.data.height > 0) frame.style.height = Number(e.data.height) + 'px'; });
+    window.addEventListener('message', (e) => {
+      if (e.source !== frame.contentWindow) return;
+      if (e.data.height > 0) frame.style.height = Number(e.data.height) + 'px';
+      if (e.data.escape) document.dispatchEvent(new KeyboardEvent('keydown', { key: 'Escape' })); // it closes a suite's report
+    });
     window.addEventListener('hashchange', () => show(named()));
     show(named() || links[0]);
   };

@@ -108,6 +108,8 @@ type Test struct {
 	Replication *replication.Observed `json:"replication,omitempty"`
 	// Preflight is nil unless the system comes from a system file.
 	Preflight *Preflight `json:"preflight,omitempty"`
+	// Suite is the name of the folder of the run's suite, which is beside the run's own folder.
+	Suite string `json:"suite,omitempty"`
 	// Argv contains the arguments of the command line.
 	Argv []string `json:"argv"`
 	// Started is the wall-clock time at the beginning of the history.

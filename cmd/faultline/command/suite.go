@@ -393,6 +393,7 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite, draf
 		Run: func(ctx context.Context, t faultline.Test) (faultline.Run, error) {
 			l, end := env.lab(view{runs: f.runs, quiet: true, others: most - 1}, harness.Note{})
 			defer end()
+			l.Suite = filepath.Base(j.Dir)
 			if warn := l.Warn; warn != nil && f.deployment.given() {
 				l.Warn = func(text string) { warn(deployment.WithoutRemedies(text)) }
 			}

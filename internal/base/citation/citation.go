@@ -20,6 +20,11 @@ func Manual() string {
 	return "https://github.com/" + cmp.Or(build.Repository(), "faultline-dev/faultline") + docsFolder
 }
 
+// IsUnpublished reports whether an address leads into the manual of a build whose repository is not known.
+func IsUnpublished(address string) bool {
+	return build.Repository() == "" && strings.HasPrefix(address, Manual())
+}
+
 var (
 	onGitHub = regexp.MustCompile(`^(\w[\w.-]*/\w[\w.-]*)#(\d+)$`)
 	atApache = regexp.MustCompile(`^(ZOOKEEPER|KAFKA|CASSANDRA)-\d+$`)

@@ -23,6 +23,7 @@ func (s Session) describe(w *Workload, j job.Job, folder *rundir.Folder) {
 	}
 	r := &w.Record
 	r.Started, r.Argv, r.About = time.Now().UTC(), j.HideInArguments(os.Args[1:]), j.About()
+	r.Suite = s.Suite
 	r.Faultline.Version, r.Faultline.Commit = build.Version()
 	r.Faultline.Go, r.Host = runtime.Version(), rundir.Host{OS: runtime.GOOS, Arch: runtime.GOARCH, CPUs: runtime.NumCPU()}
 }

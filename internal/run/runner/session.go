@@ -24,6 +24,7 @@ import (
 // faultline.Lab.
 type Session struct {
 	Folder, Program string
+	Suite           string
 	Keep            *Keeper
 	NoSecondOpinion bool
 	Progress        func(live.Snapshot)

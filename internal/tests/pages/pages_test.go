@@ -132,25 +132,27 @@ const hasDrawing = `document.querySelector('svg .history-rect')`
 // untilInFrame waits until a script returns true in the page's first frame, or at a greater depth in that frame's first one.
 func (b tab) untilInFrame(depth int, script string) {
 	b.Helper()
-	b.eventually("in a frame, "+script, func() (bool, error) {
-		tree, err := chromedp.Call(b.ctx, page.GetFrameTree, cdp.Empty{})
-		if err != nil {
-			return false, err
+	b.eventually("in a frame, "+script, func() (bool, error) { return b.holdsInFrame(depth, script) })
+}
+
+func (b tab) holdsInFrame(depth int, script string) (bool, error) {
+	tree, err := chromedp.Call(b.ctx, page.GetFrameTree, cdp.Empty{})
+	if err != nil {
+		return false, err
+	}
+	frame := tree.FrameTree
+	for range depth {
+		if len(frame.ChildFrames) == 0 {
+			return false, nil
 		}
-		frame := tree.FrameTree
-		for range depth {
-			if len(frame.ChildFrames) == 0 {
-				return false, nil
-			}
-			frame = frame.ChildFrames[0]
-		}
-		world, err := chromedp.Call(b.ctx, page.CreateIsolatedWorld, page.CreateIsolatedWorldParams{FrameID: frame.Frame.ID})
-		if err != nil {
-			return false, err
-		}
-		inFrame := func(p *runtime.EvaluateParams) { p.ContextID = world.ExecutionContextID }
-		return chromedp.Run(b.ctx, chromedp.Evaluate[bool]("Boolean("+script+")", inFrame))
-	})
+		frame = frame.ChildFrames[0]
+	}
+	world, err := chromedp.Call(b.ctx, page.CreateIsolatedWorld, page.CreateIsolatedWorldParams{FrameID: frame.Frame.ID})
+	if err != nil {
+		return false, err
+	}
+	inFrame := func(p *runtime.EvaluateParams) { p.ContextID = world.ExecutionContextID }
+	return chromedp.Run(b.ctx, chromedp.Evaluate[bool]("Boolean("+script+")", inFrame))
 }
 
 // browse uses the server's own pages.

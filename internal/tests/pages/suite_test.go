@@ -9,7 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/chromedp"
 
 	"github.com/faultline-dev/faultline/internal/tests/browsertest"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
@@ -41,6 +43,12 @@ func TestIntegrationSuitePage(t *testing.T) {
 		b.openReport("#grid a")
 		b.click("#reports dialog a")
 		b.until(`document.getElementById('viewer')`)
+		b.click("nav a#suite[href]")
+		b.until(`document.getElementById('grid')`)
+	}
+	b.open(f.alone(t, f.page(t, sample{name: s.name, page: "runs/raft-*/index.html"})))
+	if b.has(`a[href]:not([href^="#"], [href^="https:"]), a[href*="faultline-dev"]`) {
+		t.Error("a run's page that is sent alone has a dead link")
 	}
 
 	alone := f.alone(t, file)
@@ -68,7 +76,40 @@ func TestIntegrationSuitePage(t *testing.T) {
 	b.open("about:blank")
 	b.open(link) // as if somebody had sent that address
 	b.untilInFrame(2, hasDrawing)
+	b.eventually("Tab reaches the drawing", func() (bool, error) { // Escape must close the report from there too
+		b.press("Tab", 9)
+		return b.holdsInFrame(2, `document.activeElement.matches('#jump-link, .target-rect')`)
+	})
 	b.closeReport()
+
+	const textAtOnce = `(document.querySelector('#grid .outcome').click(), document.querySelector('dialog[open] > p')?.textContent ?? '')`
+	if got := b.text(textAtOnce); !strings.HasPrefix(got, "Opening") {
+		t.Errorf("while it unpacks a report, the page shows %q", got)
+	}
+}
+
+// TestIntegrationPrintedSuite checks that paper has each failure of a suite, and each column of its tables.
+func TestIntegrationPrintedSuite(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipped in short mode: a browser, for seconds")
+	}
+	f := newFolder(t)
+	const text = "name: twice" + suiteCases + "  - {name: local reads again, opts: {vary: false, reads: local}}\n"
+	if err := os.WriteFile(filepath.Join(f.dir, "twice.yaml"), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := sample{name: "twice", command: "suite ../twice.yaml --shrink 0", codes: []int{exit.Anomalies}, page: "runs/suite-*/index.html"}
+	f.perform(t, s)
+	b := tab{t, browsertest.Start(t)}
+	b.open(f.alone(t, f.page(t, s)))
+	const widthOfPaper = 700 // A4 without its margins
+	b.do(chromedp.EmulateViewport(widthOfPaper, 1000))
+	browsertest.Call(b, b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"})
+	b.until(`(all => all.length === 2 && all.every((d) => d.lastElementChild.checkVisibility()))([...document.querySelectorAll('[aria-label=Failures] > details')])`)
+
+	// The table of a deployment has long headings, but needs containers.
+	b.text(`document.querySelector('.cases thead tr').insertAdjacentHTML('beforeend', '<th>writes that were lost</th>'.repeat(5)), ''`)
+	b.until(`document.querySelector('.cases').getBoundingClientRect().right <= innerWidth`)
 }
 
 // readCell opens the report of a cell, and looks at its story, its evidence and its drawing.
