@@ -303,11 +303,11 @@ func TestComparisonInABrowser(t *testing.T) {
 				const [r, s] = [box(a), box(b)];
 				if (r.left < s.right && s.left < r.right && r.top < s.bottom && s.top < r.bottom) out.push(a.innerText + ' overlaps ' + b.innerText);
 			}));
-			if (all('.cmp td a, .chip').some(a => !a.href)) out.push('a cell has no link');`)
+			if (all('.chip').some(a => !a.href) || all('.cmp td + td').some(e => e.innerText !== '–' && !e.querySelector('a[href]'))) out.push('a cell has no link');`)
 		reportProblems(t, ctx, l.name, `
 			const table = document.querySelector('.summary'), narrow = table.cloneNode(true);
 			narrow.style.width = '1px'; // as if it had many columns
-			const name = narrow.querySelector('.chip span');
+			const name = narrow.querySelector('tbody th a');
 			name.textContent = 'linearizable';
 			table.after(narrow);
 			const word = document.createRange();

@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/internal/choice"
 	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
@@ -32,7 +34,8 @@ type Group struct {
 	// row's cells show its results separately.
 	Variant string
 
-	witnesses *witnesses // of the comparison; nil without Pages
+	witnesses *witnesses       // of the comparison; nil without Pages
+	damage    []map[string]int // parallel to Runs, and set by byWorkload
 }
 
 // Comparison is a table that compares runs.
@@ -51,6 +54,8 @@ type Comparison struct {
 	Answer []string `json:"answer,omitempty"`
 	// Situations has a row for each lock and each cache, with what happened to it in each situation.
 	Situations []SummaryRow `json:"situations,omitempty"`
+	// Limits has what limits the verdicts of the runs, with the names of their columns.
+	Limits render.Statements `json:"limits,omitempty"`
 	// Notes are shown in the head of the HTML page.
 	Notes []string `json:"-"`
 	// Cases is the end of the page of a suite. It has the anchor "cases", and may have scripts.
@@ -62,6 +67,15 @@ type Comparison struct {
 	picture   *tradeoff.Picture
 	choice    *choice.Table // nil unless the subject is locks or caches
 	parts     []Comparison  // one for each subject, if there are several
+}
+
+// SummaryRow says what a configuration promises, and what its runs have shown.
+type SummaryRow struct {
+	// Name and Subject are those of the configuration's Column.
+	Name    string `json:"name"`
+	Subject string `json:"subject,omitempty"`
+	// Cells has the texts by the name of their column, such as "strongest model".
+	Cells map[string]string `json:"cells"`
 }
 
 // Column is the header of a column.
@@ -118,10 +132,7 @@ const (
 func table(groups []Group) Comparison {
 	var c Comparison
 	for _, g := range groups {
-		column := Column{Name: checker.Short(g.Name), Runs: len(g.verdicts()), Subject: checker.Short(g.Subject())}
-		if len(g.Pages) > 0 {
-			column.Link = g.Pages[0]
-		}
+		column := Column{Name: checker.Short(g.Name), Link: optional(g.Pages, 0), Runs: len(g.verdicts()), Subject: checker.Short(g.Subject())}
 		c.Columns = append(c.Columns, column)
 	}
 	add := func(title string, rows []measure) { c.Sections = append(c.Sections, section(title, groups, rows)...) }
@@ -178,7 +189,7 @@ func section(title string, groups []Group, rows []measure) []Section {
 	case byConnection:
 		s.Label = title + " " + eachConnection
 	case "Figures":
-		s.Label = "Other figures, as means of the runs"
+		s.Label = "Other figures"
 	case silenceDuring:
 		s.Label = "Longest time without an answer during"
 	}
@@ -223,14 +234,22 @@ func (g Group) ops() rundir.Count {
 // eachRun returns a group for each run, with its attempts. A run that was repeated because of the machine's load has
 // several.
 func (g Group) eachRun() (all []Group) {
-	attempts := map[int][]rundir.Results{}
+	attempts := map[int][]int{}
 	for i, last := range tradeoff.LastAttempts(g.Runs) {
-		attempts[last] = append(attempts[last], g.Runs[i])
+		attempts[last] = append(attempts[last], i)
 		if i == last {
-			all = append(all, Group{Runs: attempts[i]})
+			all = append(all, g.only(attempts[i]...))
 		}
 	}
 	return all
+}
+
+// only returns a group with the runs at some positions.
+func (g Group) only(positions ...int) (some Group) {
+	for _, i := range positions {
+		some.Runs, some.damage = append(some.Runs, g.Runs[i]), append(some.damage, g.damage[i])
+	}
+	return some
 }
 
 // verdicts returns the verdict of each run: that of its last attempt, unless an earlier one has found an anomaly.
@@ -319,19 +338,32 @@ func ladderRows(groups []Group, scope string) []measure {
 	return rows
 }
 
-func anomalyRows(groups []Group) []measure {
-	var rows []measure
-	for _, name := range anomalyNames(groups...) {
-		rows = append(rows, measure{name: name, of: func(g Group) Cell {
-			t := g.anomalies(name)
-			if t.sum == 0 {
-				return Cell{Text: "0"}
-			}
-			count := phrase.Thousands(t.most) + cmp.Or(g.ifSeveralRuns(), " in total")
-			return Cell{Text: fmt.Sprintf("%s (%s)", digits(t.perThousand), count), value: t.perThousand}
+// anomalyRows returns a row for each kind of damage. JSON and gates also have the checkers' other names for it.
+func anomalyRows(groups []Group) (rows []measure) {
+	damaged, others := damageNames(groups...), map[string]checker.Total{}
+	for _, g := range groups {
+		for _, r := range g.Runs {
+			maps.Copy(others, r.Count())
+		}
+	}
+	for _, name := range damaged {
+		delete(others, name)
+		rows = append(rows, measure{name: name, of: func(g Group) Cell { return g.frequencyCell(g.anomalies(name)) }})
+	}
+	for _, name := range slices.SortedFunc(maps.Keys(others), anomaly.Compare) {
+		rows = append(rows, measure{name: name, repeats: true, of: func(g Group) Cell {
+			return g.frequencyCell(g.frequencyOf(func(run int) int { return g.Runs[run].Totals[name].Count }))
 		}})
 	}
 	return rows
+}
+
+func (g Group) frequencyCell(f frequency) Cell {
+	if f.sum == 0 {
+		return Cell{Text: "0"}
+	}
+	count := phrase.Thousands(f.most) + cmp.Or(g.ifSeveralRuns(), " in total")
+	return Cell{Text: fmt.Sprintf("%s (%s)", digits(f.perThousand), count), value: f.perThousand}
 }
 
 // ifSeveralRuns returns the words that follow the count of the run that had the most, or "" for a single run.
@@ -342,37 +374,26 @@ func (g Group) ifSeveralRuns() string {
 	return ""
 }
 
-// A frequency says how often the runs of a group had some anomaly.
+// A frequency says how often the worst run of a group had some anomaly.
 type frequency struct {
-	// most is the count of the worst run. The sum of all runs is only for tests of significance.
-	most, sum   int
+	most        int
 	perThousand float64 // operations
+	sum         int     // of all runs, only for tests of significance
 }
 
-func (g Group) anomalies(name string) (f frequency) {
-	for _, r := range g.Runs {
-		n := found(r, name)
-		f.most, f.sum = max(f.most, n), f.sum+n
-	}
-	if total := g.ops().Total; total > 0 {
-		f.perThousand = 1000 * float64(f.sum) / float64(total)
-	}
-	return f
+func (g Group) anomalies(name string) frequency {
+	return g.frequencyOf(func(run int) int { return g.damage[run][name] })
 }
 
-// found returns the number of anomalies with the given name. It avoids Results.AnomalyCounts, which
-// is too slow to call for every table row.
-func found(r rundir.Results, name string) int {
-	if t, ok := r.Totals[name]; ok {
-		return t.Count
-	}
-	n := 0
-	for i := range r.Anomalies {
-		if r.Anomalies[i].Name == name {
-			n++
+func (g Group) frequencyOf(count func(run int) int) (f frequency) {
+	for i, r := range g.Runs {
+		n := count(i)
+		f.sum += n
+		if n > f.most {
+			f.most, f.perThousand = n, 1000*float64(n)/float64(max(1, r.Ops.Total))
 		}
 	}
-	return n
+	return f
 }
 
 func faultRows(groups []Group, of func(Group, string) Cell) []measure {

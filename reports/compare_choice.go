@@ -6,9 +6,11 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/reads"
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/reports/internal/choice"
 	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
+	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 // family returns what the groups of one table have in common. That is their subject, except that the strategies of
@@ -30,9 +32,37 @@ func familyAmong(groups []Group, g Group) string {
 	return g.family()
 }
 
+// harmedRuns returns the runs whose system had stale reads or lost writes. In cache-aside, the strategy is to blame.
+func harmedRuns(groups []Group) (all []*rundir.Results) {
+	for _, g := range groups {
+		for i, damage := range g.damage {
+			if damage[reads.Stale]+damage[reads.Lost] > 0 && !traits.OfWorkload(g.Runs[i].Workload).Aside {
+				all = append(all, &g.Runs[i])
+			}
+		}
+	}
+	return all
+}
+
+// isOtherWorkload reports whether two runs have tested the same build in the same modes, but with different workloads.
+func isOtherWorkload(a, b *rundir.Results) bool {
+	for name, value := range a.Settings {
+		if cmp.Or(b.Settings[name], value) != value {
+			return false
+		}
+	}
+	build := func(r *rundir.Results) [6]string {
+		return [...]string{r.System, r.Version, r.Image, r.Binary, r.Client, r.Bug}
+	}
+	return a.Workload != b.Workload && build(a) == build(b)
+}
+
 // withRun adds a run of a group to the candidate of that group's row.
-func withRun(candidates []choice.Candidate, g Group, r choice.Run) []choice.Candidate {
+func withRun(candidates []choice.Candidate, g Group, r choice.Run, folder string) []choice.Candidate {
 	name := checker.Short(cmp.Or(g.Row, g.Name))
+	if test, err := (&rundir.Folder{Path: folder}).Test(); folder != "" && err == nil {
+		r.Promise = test.Promise
+	}
 	r.Variant = checker.Short(g.Variant)
 	i := slices.IndexFunc(candidates, func(c choice.Candidate) bool { return c.Name == name })
 	if i < 0 {

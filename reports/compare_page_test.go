@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -41,7 +42,7 @@ func TestAComparisonHoldsItsWitnesses(t *testing.T) {
 		t.Fatal(err)
 	}
 	page := b.String()
-	links := regexp.MustCompile(`<a class="(?:witness|stale|lost)" href="([^"]*)"`).FindAllStringSubmatch(page, -1)
+	links := regexp.MustCompile(`class="(?:proof|stale|lost)"(?: data-column="[^"]*")?(?:><a)? href="([^"]*)"`).FindAllStringSubmatch(page, -1)
 	for _, link := range links {
 		id, isInside := strings.CutPrefix(link[1], "#")
 		if !isInside || strings.Count(page, ` id="`+id+`"`) != 1 {
@@ -66,13 +67,10 @@ func TestOnlyTheSameWorkloadIsCompared(t *testing.T) {
 	if len(c.Columns) != 3 || len(c.Sections[0].Rows[0].Cells) != 3 || c.Columns[1].Subject != "lock" {
 		t.Errorf("the JSON lacks a column: %+v", c.Columns)
 	}
-	var text strings.Builder
-	if err := WriteCompareText(&text, c, Baseline{}); err != nil {
-		t.Fatal(err)
-	}
-	registers, locks, _ := strings.Cut(text.String()[len(c.SummaryText()):], "Workload lock")
+	text := c.Figures().Text(render.Log())
+	registers, locks, _ := strings.Cut(text, "Workload lock")
 	if !strings.Contains(registers, "\n3.6: invalid instead of valid") || strings.Contains(registers, "double-hold") ||
 		!strings.Contains(locks, "double-hold") || strings.Contains(locks, "linearizable") {
-		t.Errorf("the workloads are mixed:\n%s", &text)
+		t.Errorf("the workloads are mixed:\n%s", text)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/internal/choice"
 	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
+	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -37,13 +39,17 @@ func (g Group) Subject() string {
 // Compare compares groups of runs by verdict, consistency models, anomalies per thousand
 // operations, availability during each fault, and staleness. Only groups with the same Subject are
 // compared in sentences and drawings, and shown in the same table. Caches and strategies of cache-aside share one.
-func Compare(groups []Group) Comparison {
+// A run with several workloads counts as a run of each.
+func Compare(given []Group) Comparison {
 	var subjects []string
-	groups, cited := slices.Clone(groups), &witnesses{}
-	for i := range groups {
-		if groups[i].Pages != nil {
-			groups[i].witnesses = cited
+	var limits render.Statements
+	var groups []Group
+	cited := &witnesses{}
+	for _, g := range given {
+		if g.Pages != nil {
+			g.witnesses = cited
 		}
+		limits, groups = append(limits, g.limits()...), append(groups, g.byWorkload()...)
 	}
 	by := map[string][]Group{}
 	for _, g := range groups {
@@ -54,14 +60,14 @@ func Compare(groups []Group) Comparison {
 		}
 		by[s] = append(by[s], g)
 	}
-	left := budget{timelineOps, time.Now().Add(timelineTime)}
+	left := comparer{timelineOps, time.Now().Add(timelineTime), harmedRuns(groups)}
 	if len(subjects) <= 1 {
 		c := left.compare(groups)
-		c.witnesses = cited
+		c.witnesses, c.Limits = cited, limits.Grouped()
 		return c
 	}
 	c := table(groups)
-	c.witnesses = cited
+	c.witnesses, c.Limits = cited, limits.Grouped()
 	c.Title = phrase.Plural(len(subjects), "separate comparison")
 	c.Conclusion = "Only runs of the same workload are compared, and simulated runs only with each other."
 	for _, s := range subjects {
@@ -76,14 +82,74 @@ func Compare(groups []Group) Comparison {
 	return c
 }
 
-// budget is what a comparison may still spend on reading histories.
-type budget struct {
+// optional returns an item of a list that may be missing, or "".
+func optional(texts []string, i int) string {
+	if i >= len(texts) {
+		return ""
+	}
+	return texts[i]
+}
+
+// limits returns those of the group's runs. An attempt that was repeated is no run of its own.
+func (g Group) limits() (all render.Statements) {
+	for i, last := range tradeoff.LastAttempts(g.Runs) {
+		if i == last {
+			all = append(all, Limits(g.Runs[i], optional(g.Folders, i)).About(checker.Short(g.Name))...)
+		}
+	}
+	for i := range all {
+		all[i].Text = plain.Clip(all[i].Text, citedRunes)
+	}
+	return all
+}
+
+// byWorkload returns a group for each workload of the runs, and counts their damage.
+func (g Group) byWorkload() (all []Group) {
+	var workloads []string
+	if len(g.Runs) > 0 {
+		workloads = strings.Split(g.Runs[0].Workload, ",")
+	}
+	for _, name := range workloads[:min(len(workloads), workloadsMax)] {
+		own := g
+		if len(workloads) > 1 {
+			own = g.ofWorkload(name)
+		}
+		for _, r := range own.Runs {
+			own.damage = append(own.damage, damageCounts([]rundir.Results{r}))
+		}
+		all = append(all, own)
+	}
+	return all
+}
+
+// ofWorkload returns one of the several workloads of the group's runs. Without its folder, a run has only its summary.
+func (g Group) ofWorkload(name string) Group {
+	own := g
+	own.Runs, own.Folders, own.Row = nil, nil, cmp.Or(g.Row, g.Name)
+	for i, whole := range g.Runs {
+		r, path := summaryOf(whole, name), ""
+		if folder, err := (&rundir.Folder{Path: optional(g.Folders, i)}).OpenFor(name); err == nil && optional(g.Folders, i) != "" {
+			if stored, err := folder.Results(); err == nil {
+				r, path = stored, folder.Path
+			}
+		}
+		r.Reproduce = whole.Reproduce
+		own.Runs, own.Folders = append(own.Runs, r), append(own.Folders, path)
+	}
+	own.Name = own.Subject() + ": " + g.Name
+	return own
+}
+
+// A comparer compares the groups of one subject after the other.
+type comparer struct {
+	// ops and deadline say what it may still spend on reading histories.
 	ops      int
 	deadline time.Time
+	harmed   []*rundir.Results
 }
 
 // compare compares groups that have the same subject.
-func (b *budget) compare(groups []Group) Comparison {
+func (b *comparer) compare(groups []Group) Comparison {
 	configs := make([]tradeoff.Config, len(groups))
 	var candidates []choice.Candidate
 	for i, g := range groups {
@@ -91,12 +157,13 @@ func (b *budget) compare(groups []Group) Comparison {
 		for k := range g.Runs {
 			r := g.run(k)
 			var h *history.History
-			if k < min(len(g.Folders), timelineRuns) {
-				h = b.history(g.Folders[k], r.Results)
+			if k < timelineRuns {
+				h = b.history(optional(g.Folders, k), r.Results)
 			}
 			r.Timeline = tradeoff.Measure(h, r.Results)
+			r.Elsewhere = slices.ContainsFunc(b.harmed, func(other *rundir.Results) bool { return isOtherWorkload(&r.Results, other) })
 			configs[i].Runs = append(configs[i].Runs, r)
-			candidates = withRun(candidates, g, choice.Observe(r, h))
+			candidates = withRun(candidates, g, choice.Observe(r, h), optional(g.Folders, k))
 		}
 	}
 	situations := choice.New(candidates) // its witnesses come first, since a page has room for only so many
@@ -112,7 +179,7 @@ func (b *budget) compare(groups []Group) Comparison {
 
 // history returns nil if the run's history cannot be read within the budget. The picture then
 // says that the run was not measured.
-func (b *budget) history(path string, r rundir.Results) *history.History {
+func (b *comparer) history(path string, r rundir.Results) *history.History {
 	if path == "" || r.Ops.Total > b.ops {
 		return nil
 	}
@@ -131,10 +198,7 @@ func (b *budget) history(path string, r rundir.Results) *history.History {
 
 // run returns one of the group's runs with the address of its page.
 func (g Group) run(i int) tradeoff.Run {
-	r := tradeoff.Run{Results: g.Runs[i]}
-	if i < len(g.Pages) {
-		r.Page = g.Pages[i]
-	}
+	r := tradeoff.Run{Results: g.Runs[i], Page: optional(g.Pages, i)}
 	if g.witnesses != nil {
 		r.Cite = func(a rundir.Anomaly) string { return g.witnesses.cite(g, i, a) }
 		r.Violations = func() map[string]checker.Anomaly { return rungAnomalies(g.Runs[i]) }
@@ -147,7 +211,7 @@ func (g Group) run(i int) tradeoff.Run {
 func (g Group) highest(of func(Group) Cell, sign float64) tradeoff.Run {
 	best, most := 0, 0.0
 	for i := range g.Runs {
-		c := of(Group{Runs: g.Runs[i : i+1]})
+		c := of(g.only(i))
 		v := sign*c.value + float64(slices.Index([]string{"unknown", "invalid"}, c.Verdict))
 		if i == 0 || c.Text != "" && v > most {
 			best, most = i, v
@@ -163,7 +227,7 @@ func (m measure) linked(g Group, section string) Cell {
 		return c
 	}
 	sign := 1.0
-	if m.name == "succeeded" || section == succeededDuring {
+	if higherIsBetter(m.name) || section == succeededDuring {
 		sign = -1
 	}
 	r := g.highest(m.of, sign)
@@ -175,7 +239,7 @@ func (m measure) linked(g Group, section string) Cell {
 	c.Link = r.Section(anchor)
 	switch {
 	case section == anomalyRates && c.value > 0:
-		c.Witness = r.Witness("anomalies", m.name)
+		c.Witness = r.DamageWitness(m.name)
 	case c.Verdict == checker.Invalid.String() && anchor == "":
 		c.Witness = r.Witness("")
 	case c.Verdict == checker.Invalid.String():
@@ -184,17 +248,18 @@ func (m measure) linked(g Group, section string) Cell {
 	return c
 }
 
-// Table returns a header and a row for each column, with its availability in partitions, its
-// strongest model, its staleness and its latency. It is nil if no run has a partition. Locks and caches get
-// the table of their situations instead.
-func (c Comparison) Table() [][]string {
-	if c.choice != nil {
-		return c.choice.Texts()
+// summaryRows returns Comparison.Summary for a comparison of one subject.
+func (c Comparison) summaryRows() (rows []SummaryRow) {
+	s := c.picture.Summary()
+	for _, r := range s.Rows {
+		column := slices.IndexFunc(c.Columns, func(column Column) bool { return column.Name == r.Name })
+		row := SummaryRow{Name: r.Name, Subject: c.Columns[column].Subject, Cells: map[string]string{}}
+		for i, cell := range r.Cells {
+			row.Cells[s.Header[i]] = cell.Text
+		}
+		rows = append(rows, row)
 	}
-	if c.picture == nil || c.Answer == nil {
-		return nil
-	}
-	return c.picture.Table()
+	return rows
 }
 
 // eachSubject returns one comparison for each subject.
@@ -202,26 +267,5 @@ func (c Comparison) eachSubject() []Comparison {
 	if c.parts == nil {
 		return []Comparison{c}
 	}
-	return slices.Clone(c.parts)
-}
-
-// shown returns the comparisons to show one after the other, without the rows that repeat others.
-func (c Comparison) shown() []Comparison {
-	parts := c.eachSubject()
-	for i := range parts {
-		var sections []Section
-		for _, s := range parts[i].Sections {
-			s.Title, s.Rows = cmp.Or(s.Label, s.Title), slices.DeleteFunc(slices.Clone(s.Rows), func(r Row) bool {
-				return r.repeats || r.measured && !slices.ContainsFunc(r.Cells, func(c Cell) bool { return c.Text != "" })
-			})
-			for k, r := range s.Rows {
-				s.Rows[k].Name = cmp.Or(r.Label, r.Name)
-			}
-			if len(s.Rows) > 0 {
-				sections = append(sections, s)
-			}
-		}
-		parts[i].Sections = sections
-	}
-	return parts
+	return c.parts
 }

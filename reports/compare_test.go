@@ -2,7 +2,9 @@ package reports
 
 import (
 	"bytes"
+	"errors"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/outages"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -32,11 +35,16 @@ func run(version string, v checker.Verdict, ok int, names ...string) rundir.Resu
 
 func baseline(t *testing.T, before, now []rundir.Results, gates ...string) Baseline {
 	t.Helper()
-	b, err := CompareBaseline(before, now, gates)
+	b, err := CompareBaseline([]Group{{Runs: before}}, []Group{{Runs: now}}, gates)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return b
+}
+
+// verbose returns all that a comparison prints.
+func verbose(c Comparison, base Baseline) string {
+	return render.Document{c.Document(), c.Figures(), base.Document()}.Text(render.Log())
 }
 
 func TestCompare(t *testing.T) {
@@ -52,11 +60,8 @@ func TestCompare(t *testing.T) {
 	if better := baseline(t, []rundir.Results{b}, []rundir.Results{a}); len(better.Worse)+len(better.Undecided) != 0 {
 		t.Errorf("better counts as worse: %+v", better)
 	}
-	var text, page bytes.Buffer
-	if err := WriteCompareText(&text, c, base); err != nil {
-		t.Fatal(err)
-	}
-	golden(t, "compare.txt", text.Bytes())
+	golden(t, "compare.txt", []byte(verbose(c, base)))
+	var page bytes.Buffer
 	if err := WriteCompareHTML(&page, c, base); err != nil {
 		t.Fatal(err)
 	}
@@ -65,19 +70,16 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// TestKindsKeepModesApart checks that runs in different modes of a system are different kinds, and
-// that runs of different versions are the same kind but have separate columns.
-func TestKindsKeepModesApart(t *testing.T) {
+func TestModesAndVersionsHaveSeparateColumns(t *testing.T) {
 	t.Parallel()
 	a, b, c := run("3.5", checker.Valid, 950), run("3.6", checker.Valid, 950), run("3.6", checker.Invalid, 950, "stale-read")
 	c.Options = map[string]string{"reads": "serializable"}
 	all := []rundir.Results{a, b, c}
 	var names []string
-	for _, g := range append(GroupByKind(all), GroupByCluster(all)...) {
+	for _, g := range GroupByCluster(Group{Runs: all}) {
 		names = append(names, g.Name)
 	}
 	want := []string{
-		"etcd register partition on docker", "etcd register partition on docker reads=serializable",
 		"etcd 3.5 register partition on docker", "etcd 3.6 register partition on docker", "etcd 3.6 register partition on docker reads=serializable",
 	}
 	if !slices.Equal(names, want) {
@@ -107,7 +109,7 @@ func TestARunThatWasRepeatedCountsOnce(t *testing.T) {
 	if got := c.Sections[0].Rows[0].Cells[0].Text; got != "invalid in 1 of 2" || c.Columns[0].Runs != 2 {
 		t.Errorf("%d runs are %s", c.Columns[0].Runs, got)
 	}
-	if text := c.SummaryText(); c.Summary[0].Cells["runs"] != "2" || strings.Contains(text, "overloaded in") {
+	if text := c.Document().Text(render.Log()); c.Summary[0].Cells["runs"] != "2" || strings.Contains(text, "overloaded") {
 		t.Errorf("the summary is\n%s", text)
 	}
 }
@@ -137,11 +139,11 @@ func TestConclusion(t *testing.T) {
 		{"", []rundir.Results{of(6*ms, 0, 0), of(7*ms, 0, 0)}},
 		{"", []rundir.Results{of(6*ms, 10, 2), of(7*ms, 16, 3)}}, // by chance
 		{
-			"B: invalid instead of valid; 20 % of the reads were stale instead of none, by up to 2.5 s; median latency 700 µs instead of 6.5 ms.",
+			"B: invalid instead of valid; 100 stale reads instead of none, by up to 2.5 s; median latency 700 µs instead of 6.5 ms.",
 			[]rundir.Results{of(6500*time.Microsecond, 0, 0), of(700*time.Microsecond, 100, 0)},
 		},
 		{
-			"B: valid instead of invalid; no lost writes instead of 3; no stale reads instead of 1 %.",
+			"B: valid instead of invalid; no lost writes instead of 3; no stale reads instead of 5.",
 			[]rundir.Results{of(6*ms, 5, 3), of(6*ms, 0, 0)},
 		},
 		{
@@ -167,10 +169,9 @@ func TestSummaryFitsATerminal(t *testing.T) {
 		groups = append(groups, Group{Name: name, Runs: []rundir.Results{stale}})
 	}
 	c := Compare(groups)
-	var b strings.Builder
-	err := WriteCompareSummary(&b, c, Baseline{})
-	if err != nil || widest(strings.Split(b.String(), "\n")) > 100 || strings.Contains(b.String(), "latency") {
-		t.Errorf("%v:\n%s", err, &b)
+	lines := c.Document().Lines(render.Log())
+	if slices.ContainsFunc(lines, func(line string) bool { return len([]rune(line)) > 100 || strings.Contains(line, "latency") }) {
+		t.Error(strings.Join(lines, "\n"))
 	}
 	cells := c.Summary[0].Cells
 	if len(c.Summary) != 3 || cells["strongest model"] != "eventual" || cells["stale reads"] != "1" {
@@ -204,11 +205,40 @@ func TestAComparisonNamesTheLongerOutage(t *testing.T) {
 		return []Group{{Name: "a", Runs: []rundir.Results{a}}, {Name: "b", Runs: []rundir.Results{b}}}
 	}
 	b.Outages = &outages.Report{Longest: []outages.Outage{{From: time.Second, To: 9 * time.Second}}}
-	if got := conclusion(groups()); got != "" {
+	if got := Compare(groups()).Conclusion; got != "" {
 		t.Errorf("the outages of a were not measured, but the conclusion is %q", got)
 	}
 	a.Outages = &outages.Report{}
-	if got := conclusion(groups()); !strings.Contains(got, "longest outage 8") || !strings.Contains(got, "instead of under 500") {
+	if got := Compare(groups()).Conclusion; !strings.Contains(got, "longest outage 8") || !strings.Contains(got, "instead of under 500") {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestEachFigureIsThatOfTheWorstRun(t *testing.T) {
+	t.Parallel()
+	worst, mild := run("3.6", checker.Invalid, 950, "stale-read", "stale-read", "stale-read"), run("3.6", checker.Invalid, 950, "stale-read")
+	worst.Checks = []rundir.Check{{Figures: map[string]float64{"stale_reads": 3}}, {Figures: map[string]float64{"stale_reads": 4}}}
+	mild.Checks = []rundir.Check{{Figures: map[string]float64{"stale_reads": 1}}}
+	text := verbose(Compare([]Group{{Name: "a", Runs: []rundir.Results{mild, worst}}}), Baseline{})
+	for _, want := range []string{`eventual +4 `, `stale-read +4 \(4 in the worst run\)`, `\n  stale reads +4\n`, `that of the worst run`} {
+		if !regexp.MustCompile(want).MatchString(text) {
+			t.Errorf("%s is missing in:\n%s", want, text)
+		}
+	}
+}
+
+func TestAComparisonHasTheLimitsOfAllRuns(t *testing.T) {
+	t.Parallel()
+	plain, warned := run("3.6", checker.Valid, 950), run("3.6", checker.Valid, 950)
+	warned.Warnings = []string{"n2 has logged a traceback."}
+	c := Compare([]Group{{Name: "a", Runs: []rundir.Results{plain, warned}}, {Name: "b", Runs: []rundir.Results{warned}}})
+	var markdown, page strings.Builder
+	if err := errors.Join(c.Document().WriteMarkdown(&markdown), WriteCompareHTML(&page, c, Baseline{})); err != nil {
+		t.Fatal(err)
+	}
+	for _, output := range []string{verbose(c, Baseline{}), strings.ReplaceAll(markdown.String(), `\`, ""), page.String()} {
+		if strings.Count(output, "n2 has logged a traceback. [a; b]") != 1 {
+			t.Errorf("the warning is not there once:\n%.3000s", output)
+		}
 	}
 }

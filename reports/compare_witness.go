@@ -9,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -52,10 +53,7 @@ func (w *witnesses) cite(g Group, run int, a rundir.Anomaly) string {
 		return ""
 	}
 	if known < 0 {
-		r.page = g.run(run).Page
-		if run < len(g.Folders) {
-			r.folder = g.Folders[run]
-		}
+		r.page, r.folder = optional(g.Pages, run), optional(g.Folders, run)
 		w.runs = append(w.runs, r)
 	}
 	w.count++
@@ -70,8 +68,7 @@ type witnessCard struct {
 }
 
 type shownWitness struct {
-	Proof template.HTML
-	Story []string
+	Proof, Story template.HTML
 }
 
 // cards reads the cited runs, and draws their witnesses as their own reports do. w may be nil.
@@ -122,10 +119,8 @@ func showWitness(t *template.Template, s Source, a rundir.Anomaly, number int) (
 	proof.Open, proof.Raw = true, nil
 	if s.History == nil {
 		proof.Left = "The history of this run was not read, so the operations are not shown."
-	} else if told := tell(s, a, nil, s.experiments()); told != nil {
-		for _, e := range told.Events {
-			shown.Story = append(shown.Story, clock(e.Facts[0].At)+": "+e.Text())
-		}
+	} else {
+		shown.Story = render.Document{account{story: tell(s, a, nil, s.experiments())}.events()}.HTML()
 	}
 	var b strings.Builder
 	err = t.ExecuteTemplate(&b, "anomaly", proof)

@@ -12,13 +12,13 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/checker/outages"
+	"github.com/faultline-dev/faultline/checker/reads"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 const (
-	comparedNames = 4 // maximum number of names in a sentence
-
 	// The conclusion mentions only differences that reach these thresholds. Durations must differ
 	// by both the factor `notable` and the absolute amount.
 	notable        = 1.5
@@ -46,18 +46,9 @@ func comparisonTitle(groups []Group) string {
 		}
 	}
 	if len(loads) == 1 && loads[0] != "" {
-		return "Comparison of " + firstNames(systems) + ": " + loads[0]
+		return "Comparison of " + tradeoff.Names(systems) + ": " + loads[0]
 	}
-	return "Comparison of " + firstNames(systems)
-}
-
-// firstNames lists only a few of the names, and says how many more there are: "a, b, c, d and 3
-// more".
-func firstNames(names []string) string {
-	if left := len(names) - comparedNames; left > 0 {
-		return strings.Join(names[:comparedNames], ", ") + fmt.Sprintf(" and %d more", left)
-	}
-	return phrase.List(names)
+	return "Comparison of " + tradeoff.Names(systems)
 }
 
 // conclusion describes how the columns differ in verdict, anomalies, latency and outages. It
@@ -72,7 +63,7 @@ func conclusion(groups []Group) string {
 	if x, y := a.verdict(), b.verdict(); x != y {
 		parts = append(parts, y.String()+" instead of "+x.String())
 	}
-	parts = append(parts, anomalyDifference(a, b), staleDifference(a, b))
+	parts = append(parts, damageDifferences(a, b)...)
 	if x, y := a.median(), b.median(); differ(x, y, notableLatency) {
 		parts = append(parts, "median latency "+short(y)+" instead of "+short(x))
 	}
@@ -127,22 +118,35 @@ func differ(a, b, least time.Duration) bool {
 	return a > 0 && b > 0 && (a-b).Abs() >= least && float64(max(a, b)) >= notable*float64(min(a, b))
 }
 
-// anomalyDifference describes the most serious anomaly that occurred more often in one of the two
-// groups. It ignores stale reads, which staleDifference describes.
-func anomalyDifference(a, b Group) string {
-	names := anomalyNames(a, b)
+// damageDifferences describes the most serious damage that occurred more often in one of two groups, and then their
+// stale reads.
+func damageDifferences(a, b Group) []string {
+	var serious string
+	names := damageNames(a, b)
 	for _, name := range names[:min(len(names), maxRows)] {
-		x, y := a.anomalies(name), b.anomalies(name)
-		before, now := x.perThousand, y.perThousand
-		switch {
-		case name == "stale-read" || x == y:
-		case x.sum == 0:
-			return counted(name, y.most) + b.ifSeveralRuns() + " instead of none"
-		case y.sum == 0:
-			return "no " + anomaly.Of(name).Many + " instead of " + phrase.Thousands(x.most) + a.ifSeveralRuns()
-		case max(before, now) >= notable*min(before, now) && beyondChance(x.sum, y.sum):
-			return fmt.Sprintf("%s %s per 1,000 operations instead of %s", digits(now), anomaly.Of(name).Many, digits(before))
+		if serious == "" && name != reads.Stale {
+			serious = damageDifference(a, b, name)
 		}
+	}
+	stale := damageDifference(a, b, reads.Stale)
+	if age, _ := b.figure("stale_ms_max"); age > 0 && stale != "" && b.anomalies(reads.Stale).sum > 0 {
+		stale += ", by up to " + short(time.Duration(age*float64(time.Millisecond)))
+	}
+	return []string{serious, stale}
+}
+
+// damageDifference compares one kind of damage: "100 stale reads instead of none". It returns "" if chance can explain that.
+func damageDifference(a, b Group, name string) string {
+	x, y := a.anomalies(name), b.anomalies(name)
+	before := phrase.Thousands(x.most) + a.ifSeveralRuns()
+	switch {
+	case x.most == y.most:
+	case x.sum == 0:
+		return counted(name, y.most) + b.ifSeveralRuns() + " instead of none"
+	case y.sum == 0:
+		return "no " + anomaly.Of(name).Many + " instead of " + before
+	case max(x.perThousand, y.perThousand) >= notable*min(x.perThousand, y.perThousand) && beyondChance(x.sum, y.sum):
+		return counted(name, y.most) + b.ifSeveralRuns() + " instead of " + before
 	}
 	return ""
 }
@@ -150,73 +154,15 @@ func anomalyDifference(a, b Group) string {
 // beyondChance reports whether two counts differ by more than two standard deviations.
 func beyondChance(x, y int) bool { return math.Abs(float64(x-y)) > 2*math.Sqrt(float64(x+y)) }
 
-// anomalyNames returns the names of all anomalies in the groups, most serious first.
-func anomalyNames(groups ...Group) []string {
-	all := map[string]checker.Total{}
+// damageNames returns the kinds of damage in the groups, most serious first.
+func damageNames(groups ...Group) []string {
+	all := map[string]int{}
 	for _, g := range groups {
-		for _, r := range g.Runs {
-			maps.Copy(all, r.Count())
+		for _, damage := range g.damage {
+			maps.Copy(all, damage)
 		}
 	}
 	return slices.SortedFunc(maps.Keys(all), anomaly.Compare)
-}
-
-// staleDifference compares the shares of stale reads: "20 % of the reads were stale instead of
-// none, by up to 2.5 s".
-func staleDifference(a, b Group) string {
-	x, y := a.stale(), b.stale()
-	switch {
-	case x.stale == y.stale,
-		x.stale > 0 && y.stale > 0 && (max(x.share(), y.share()) < notable*min(x.share(), y.share()) || !beyondChance(x.stale, y.stale)):
-		return ""
-	case y.stale == 0:
-		return "no stale reads instead of " + x.amount()
-	}
-	s := counted("stale-read", y.most) + y.ofRun
-	if strings.HasSuffix(y.amount(), "%") {
-		s = y.amount() + " of the reads were stale"
-	}
-	s += " instead of " + x.amount()
-	if y.longest > 0 {
-		s += ", by up to " + short(y.longest)
-	}
-	return s
-}
-
-// staleness counts a group's reads and stale reads. The field `longest` is the maximum age of the
-// returned data.
-type staleness struct {
-	reads, stale int
-	longest      time.Duration
-	// most is the number of stale reads in the worst run, and ofRun the words that say so.
-	most  int
-	ofRun string
-}
-
-func (s staleness) share() float64 { return float64(s.stale) / float64(max(1, s.reads)) }
-
-func (s staleness) amount() string {
-	switch share := s.share(); {
-	case s.stale == 0:
-		return "none"
-	case share >= 0.001 && share <= 1:
-		return percent(share)
-	}
-	return phrase.Thousands(s.most) + s.ofRun
-}
-
-func (g Group) stale() staleness {
-	s := staleness{ofRun: g.ifSeveralRuns()}
-	for _, r := range g.Runs {
-		n := r.Count()["stale-read"].Count
-		for _, c := range r.Checks {
-			n = max(n, int(c.Figures["stale_reads"]))
-			s.longest = max(s.longest, time.Duration(c.Figures["stale_ms_max"]*float64(time.Millisecond)))
-		}
-		s.stale, s.most = s.stale+n, max(s.most, n)
-		s.reads += r.Ops.ByF["read"].OK + r.Ops.ByF["get"].OK
-	}
-	return s
 }
 
 // median returns the highest median latency of the runs.

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/checker/reads"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
@@ -86,25 +88,29 @@ func figureRows(groups []Group) []measure {
 	return rows
 }
 
-// figure returns the mean of the named checker metric over the group's runs. If no run has this
-// metric, ok is false.
-func (g Group) figure(name string) (mean float64, ok bool) {
-	if strings.HasPrefix(name, "latency") || strings.HasPrefix(name, "ok_") { // these depend on the machine's load
-		g = g.calm()
-	}
-	sum, n := 0.0, 0
-	for _, r := range g.Runs {
+// figure returns the worst value of the named checker metric in the group's runs. If no run has this metric, ok is false.
+func (g Group) figure(name string) (worst float64, ok bool) {
+	damage := map[string]string{"stale_reads": reads.Stale, "lost_writes": reads.Lost, "lost_updates": locks.LostUpdate}[name]
+	isOfSpeed := strings.HasPrefix(name, "latency") || strings.HasPrefix(name, "ok_") // these depend on the machine's load
+	var values []float64
+	for i, r := range g.Runs {
 		for _, c := range r.Checks {
-			if v, has := c.Figures[name]; has {
-				sum += v
-				n++
+			v, has := c.Figures[name]
+			if n := g.damage[i][damage]; n > 0 {
+				v = float64(n)
+			}
+			if has && (!isOfSpeed || !r.Overloaded()) {
+				values = append(values, v)
 			}
 		}
 	}
-	if n == 0 {
+	switch {
+	case values == nil:
 		return 0, false
+	case higherIsBetter(figure(name, 0).Name):
+		return slices.Min(values), true
 	}
-	return sum / float64(n), true
+	return slices.Max(values), true
 }
 
 // Answered returns the share of the operations that the system has answered, as all reports show it: "99.6 %".

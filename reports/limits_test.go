@@ -116,10 +116,9 @@ func TestLongNamesWidenNoTable(t *testing.T) {
 	for _, name := range names(200, "a") {
 		r.Totals[name] = checker.Total{Count: 1}
 	}
-	var b strings.Builder
 	c := Compare([]Group{{Name: strings.Repeat("y", 1<<20), Runs: []rundir.Results{r}}})
-	if err := WriteCompareText(&b, c, Baseline{}); err != nil || b.Len() > 1<<20 {
-		t.Errorf("the table has %d bytes, %v", b.Len(), err)
+	if text := verbose(c, Baseline{}); len(text) > 1<<20 {
+		t.Errorf("the table has %d bytes", len(text))
 	}
 }
 

@@ -2,13 +2,16 @@ package reports
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/anomaly"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -20,11 +23,43 @@ type Baseline struct {
 	Undecided []Regression `json:"undecided,omitempty"`
 	// New contains the configurations for which there are no earlier runs to compare with.
 	New []string `json:"new,omitempty"`
+	// Uncompared has a sentence for each test or run that should have been compared, but could not be.
+	Uncompared []string `json:"uncompared,omitempty"`
+}
+
+// Verdict is valid only if every test of the baseline was compared, and none has got worse.
+func (out *Baseline) Verdict() checker.Verdict {
+	switch {
+	case len(out.Worse) > 0:
+		return checker.Invalid
+	case len(out.Uncompared) > 0:
+		return checker.Unknown
+	}
+	return checker.Valid
+}
+
+// Document has one line for each finding.
+func (out *Baseline) Document() render.Document {
+	t := render.Table{Unbroken: true, Class: "baseline"}
+	add := func(tone render.Tone, text string) { t.Rows = append(t.Rows, []render.Cell{{Text: text, Tone: tone}}) }
+	for _, x := range out.Worse {
+		add(render.Bad, "worse: "+x.String())
+	}
+	for _, sentence := range out.Uncompared {
+		add(render.Unsure, "not compared: "+sentence)
+	}
+	for _, x := range out.Undecided {
+		add("", "undecided: "+x.String())
+	}
+	for _, test := range out.New {
+		add("", "new: "+test+": the baseline has no run to compare with")
+	}
+	return render.Document{t}
 }
 
 // Regression is a result that is worse than before, or that may be worse.
 type Regression struct {
-	Test   string `json:"test"` // configuration of the runs; see rundir.Results.Kind
+	Test   string `json:"test"` // configuration of the new runs, as GroupByCluster names it
 	What   string `json:"what"`
 	Before string `json:"before"`
 	After  string `json:"after"`
@@ -36,17 +71,23 @@ type Regression struct {
 	Needs int `json:"needs,omitempty"`
 }
 
-// GroupByKind returns one group for each configuration (rundir.Results.Kind), sorted by name.
-func GroupByKind(all []rundir.Results) []Group { return groupBy(all, (*rundir.Results).Kind) }
+// GroupByCluster sorts the runs of some groups anew, into a group for each configuration (rundir.Results.Kind) and for
+// what ran: the versions and builds of a system, its numbers of nodes, and client programs.
+func GroupByCluster(given ...Group) []Group {
+	by := map[string]Group{}
+	for _, from := range given {
+		for i, r := range from.Runs {
+			name := clusterName(r)
+			by[name] = Group{Name: name, Runs: append(by[name].Runs, r), Folders: append(by[name].Folders, optional(from.Folders, i))}
+		}
+	}
+	return slices.SortedFunc(maps.Values(by), func(a, b Group) int { return cmp.Compare(a.Name, b.Name) })
+}
 
-// GroupByCluster is like GroupByKind, but also separates what ran: the versions and builds of a system, its numbers of
-// nodes, and client programs.
-func GroupByCluster(all []rundir.Results) []Group {
-	return groupBy(all, func(r *rundir.Results) string {
-		system, rest, _ := strings.Cut(r.Kind(), " ")
-		words := slices.Concat([]string{system, r.Version, rest, r.Client}, ClusterWords(*r))
-		return strings.Join(strings.Fields(strings.Join(words, " ")), " ")
-	})
+func clusterName(r rundir.Results) string {
+	system, rest, _ := strings.Cut(r.Kind(), " ")
+	words := slices.Concat([]string{system, r.Version, rest, r.Client}, ClusterWords(r))
+	return strings.Join(strings.Fields(strings.Join(words, " ")), " ")
 }
 
 // ClusterWords describes what tells the cluster of a run from others with the same version and options.
@@ -61,18 +102,6 @@ func ClusterWords(r rundir.Results) (words []string) {
 		words = append(words, "binary="+r.Binary)
 	}
 	return words
-}
-
-func groupBy(all []rundir.Results, key func(*rundir.Results) string) []Group {
-	by := map[string][]rundir.Results{}
-	for _, r := range all {
-		by[key(&r)] = append(by[key(&r)], r)
-	}
-	var groups []Group
-	for _, k := range slices.Sorted(maps.Keys(by)) {
-		groups = append(groups, Group{Name: k, Runs: by[k]})
-	}
-	return groups
 }
 
 // String returns the regression as a sentence.
@@ -93,20 +122,17 @@ const errorRate = 0.01
 //
 // A regression must be statistically significant, with one exception: a single INVALID run is
 // enough if the baseline has no INVALID runs and no planted bugs.
-func CompareBaseline(before, now []rundir.Results, gates []string) (Baseline, error) {
+func CompareBaseline(earlier, later []Group, gates []string) (Baseline, error) {
 	out := Baseline{Worse: []Regression{}}
-	var trials []trial
-	unknown := map[string]bool{}
-	for _, g := range gates {
-		unknown[g] = true
+	pairs := out.pair(GroupByCluster(earlier...), GroupByCluster(later...))
+	if len(pairs) == 0 && len(out.New) == len(GroupByCluster(later...)) {
+		return out, errors.New("no run of the baseline has the same system, workload and number of nodes as a given run")
 	}
-	names := map[string]bool{}
-	for _, n := range GroupByKind(now) {
-		b := counterpart(before, &n.Runs[0])
-		if len(b.Runs) == 0 {
-			out.New = append(out.New, n.Name)
-			continue
-		}
+	var trials []trial
+	names, unknown := map[string]bool{}, slices.Clone(gates)
+	for _, pair := range pairs {
+		b, n := pair[0], pair[1]
+		out.requireVerdicts(b, n)
 		if v := verdicts(b, n); v.certain {
 			out.Worse = append(out.Worse, v.found...)
 		} else {
@@ -120,29 +146,60 @@ func CompareBaseline(before, now []rundir.Results, gates []string) (Baseline, er
 			names[r.name] = true
 		}
 		for _, gate := range gates {
-			row, measured := gated(rows, gate)
-			if measured {
+			if row, measured := gated(rows, gate); measured {
 				trials = append(trials, row.trial)
-				delete(unknown, gate)
+			} else if row, spoiled := gated(figuresOf(b.ignoringLoad(), n.ignoringLoad()), gate); spoiled {
+				row.found[0].What += ", measured on an overloaded machine"
+				out.Undecided = append(out.Undecided, row.found[0])
+			} else {
 				continue
 			}
-			row, spoiled := gated(figuresOf(b.ignoringLoad(), n.ignoringLoad()), gate)
-			if spoiled {
-				x := row.found[0]
-				x.What += ", measured on an overloaded machine"
-				out.Undecided = append(out.Undecided, x)
-				delete(unknown, gate)
-			}
+			unknown = slices.DeleteFunc(unknown, func(name string) bool { return name == gate })
 		}
 	}
-	for _, gate := range gates {
-		// The user may name an anomaly that no run has found yet.
-		if unknown[gate] && len(names) > 0 && !anomaly.Known(gate) {
-			return out, fmt.Errorf("no run has the figure %q; the available figures are: %s", gate, strings.Join(slices.Sorted(maps.Keys(names)), ", "))
-		}
+	unknown = slices.DeleteFunc(unknown, anomaly.Known) // the user may name an anomaly that no run has found yet
+	if len(unknown) > 0 && len(names) > 0 {
+		return out, fmt.Errorf("--gate: no run has the figure %q; the available figures are: %s", unknown[0], strings.Join(slices.Sorted(maps.Keys(names)), ", "))
 	}
 	out.decide(trials)
 	return out, nil
+}
+
+// pair returns each workload of the new groups after that of its counterpart. It notes the groups that have none.
+func (out *Baseline) pair(before, now []Group) (pairs [][2]Group) {
+	compared := map[string]bool{}
+	for _, n := range now {
+		found, isAlike := counterparts(before, now, n)
+		switch len(found) {
+		case 0:
+			out.New = append(out.New, n.Name)
+		case 1:
+			compared[found[0].Name] = compared[found[0].Name] || isAlike
+			workloads := n.byWorkload()
+			for i, b := range found[0].byWorkload() {
+				pairs = append(pairs, [2]Group{b, workloads[i]})
+			}
+		default:
+			out.Uncompared = append(out.Uncompared, n.Name+": several configurations of the baseline match it; give a baseline with one of them")
+		}
+	}
+	for _, b := range before {
+		if !compared[b.Name] {
+			out.Uncompared = append(out.Uncompared, b.Name+": no new run matches this test of the baseline")
+		}
+	}
+	return pairs
+}
+
+// requireVerdicts notes a new run that has tested nothing, unless the baseline's runs were no better.
+func (out *Baseline) requireVerdicts(b, n Group) {
+	isUsual := b.count(checker.Unknown) == len(b.verdicts()) || b.count(checker.Unknown) > 0 && n.count(checker.Unknown) < len(n.verdicts())
+	for _, run := range n.eachRun() {
+		r := &run.Runs[len(run.Runs)-1]
+		if r.Error != "" || run.verdict() == checker.Unknown && !isUsual {
+			out.Uncompared = append(out.Uncompared, fmt.Sprintf("%s: the run %s has no verdict: %s", n.Name, r.Run, cmp.Or(r.Error, r.Why())))
+		}
+	}
 }
 
 // gated returns the metric that a gate names, and whether there is one.
@@ -326,42 +383,45 @@ func sameName(a, b string) bool {
 	return strings.EqualFold(plain.Replace(a), plain.Replace(b))
 }
 
-// counterpart returns the baseline runs that have the same configuration as r. If there are none,
-// it relaxes the match step by step: it ignores the planted bug, then the options, then randomly
-// chosen faults.
-func counterpart(baseline []rundir.Results, r *rundir.Results) Group {
-	drawn := func(r *rundir.Results) bool { return slices.Contains(r.Drawn, rundir.DrawnFaults) }
-	for i, kind := range []func(*rundir.Results) string{(*rundir.Results).Kind, soundKind, plainKind, faultlessKind} {
-		var g Group
-		for _, b := range baseline {
-			if kind(&b) == kind(r) && (i < 3 || drawn(&b) || drawn(r)) {
-				g.Runs = append(g.Runs, b)
-			}
+// counterparts returns the groups of the baseline that match a new one best. If none has the same configuration, it
+// ignores step by step the build, the planted bug, the options, and randomly chosen faults. isAlike is set if they
+// differ at most in the build and the bug, so that they are the same test.
+func counterparts(before, now []Group, n Group) (found []Group, isAlike bool) {
+	const withoutBuild, withoutBug, withoutOptions, withoutFaults = 1, 2, 3, 4
+	nameOf := func(g Group, step int) string {
+		r := g.Runs[0]
+		if step >= withoutBuild {
+			r.Version, r.Image, r.Binary, r.Client = "", "", "", strconv.FormatBool(r.Client != "")
 		}
-		if len(g.Runs) > 0 {
-			return g
+		if step >= withoutBug {
+			r.Bug = ""
+		}
+		if step >= withoutOptions {
+			r.Options = nil
+		}
+		if step >= withoutFaults {
+			r.Nemesis, r.Drawn = nil, nil
+		}
+		return clusterName(r)
+	}
+	isDrawn := func(g Group) bool { return slices.Contains(g.Runs[0].Drawn, rundir.DrawnFaults) }
+	for step := 0; step <= withoutFaults && len(found) == 0; step++ {
+		isAlike = step <= withoutBug
+		found = slices.DeleteFunc(slices.Clone(before), func(b Group) bool {
+			return nameOf(b, step) != nameOf(n, step) || step == withoutFaults && !isDrawn(b) && !isDrawn(n)
+		})
+	}
+	for _, isWorse := range []func(Group) bool{
+		func(b Group) bool { return b.Runs[0].Bug != "" },
+		func(b Group) bool { return nameOf(b, withoutBug) != nameOf(b, withoutOptions) },
+		func(b Group) bool { return b.Runs[0].Version != n.Runs[0].Version },
+		func(b Group) bool {
+			return slices.ContainsFunc(now, func(other Group) bool { return other.Name == b.Name })
+		},
+	} {
+		if rest := slices.DeleteFunc(slices.Clone(found), isWorse); len(rest) > 0 {
+			found = rest
 		}
 	}
-	return Group{}
-}
-
-// soundKind returns the configuration of a run without its planted bug.
-func soundKind(r *rundir.Results) string {
-	sound := *r
-	sound.Bug = ""
-	return sound.Kind()
-}
-
-// plainKind returns the configuration of a run without its planted bug and its options.
-func plainKind(r *rundir.Results) string {
-	plain := *r
-	plain.Bug, plain.Options = "", nil
-	return plain.Kind()
-}
-
-// faultlessKind is like plainKind, and also omits the faults.
-func faultlessKind(r *rundir.Results) string {
-	plain := *r
-	plain.Nemesis, plain.Drawn = nil, nil
-	return plainKind(&plain)
+	return found, isAlike
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/tests/scope"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -24,7 +25,7 @@ func TestBaselineFindsCounterparts(t *testing.T) {
 	sound, bug, other := run("1", checker.Valid, 950), run("1", checker.Invalid, 285, "stale-read"), run("1", checker.Valid, 950)
 	bug.Bug, other.Workload = "stale-read", "lock"
 	b := baseline(t, []rundir.Results{sound}, []rundir.Results{bug, other})
-	if len(b.Worse) == 0 || !slices.Equal(b.New, []string{"etcd lock partition on docker"}) {
+	if len(b.Worse) == 0 || !slices.Equal(b.New, []string{"etcd 1 lock partition on docker"}) {
 		t.Errorf("%+v", b)
 	}
 	bug.Options = map[string]string{"min-ok": "5"}
@@ -38,6 +39,53 @@ func TestBaselineFindsCounterparts(t *testing.T) {
 	drawn.Nemesis, drawn.Drawn = []string{"pause", "disk:slow"}, []string{rundir.DrawnFaults}
 	if b = baseline(t, []rundir.Results{drawn}, []rundir.Results{bug}); len(b.Worse) == 0 {
 		t.Errorf("faults that the seed chose have no counterpart: %+v", b)
+	}
+}
+
+func TestABaselinePassesOnlyIfEachTestWasComparedWithItsLike(t *testing.T) {
+	t.Parallel()
+	type runs = []rundir.Results
+	valid := func(version string) rundir.Results { return run(version, checker.Valid, 950) }
+	stale := func(version string) rundir.Results { return run(version, checker.Invalid, 950, "stale-read") }
+	with := func(r rundir.Results, change func(*rundir.Results)) rundir.Results {
+		change(&r)
+		return r
+	}
+	larger := func(r *rundir.Results) { r.Nodes = 5 }
+	counter := func(r *rundir.Results) { r.Workload = "counter" }
+	weaker := func(r *rundir.Results) { r.Options = map[string]string{"level": "eventual"} }
+	failed := func(r *rundir.Results) { r.Error = "n1 did not start" }
+	both := func(lock checker.Verdict) rundir.Results {
+		r := stale("1")
+		r.Workload = "lock,register"
+		r.Workloads = []rundir.WorkloadResult{{Workload: "lock", Verdict: lock}, {Workload: "register", Verdict: checker.Invalid}}
+		return r
+	}
+	unknown := run("1", checker.Unknown, 950)
+	for name, c := range map[string]struct {
+		before, now runs
+		want        checker.Verdict
+		says        string
+	}{
+		"a new release":                  {runs{valid("1")}, runs{valid("2")}, checker.Valid, ""},
+		"a worse release beside the old": {runs{valid("1")}, runs{valid("1"), stale("2")}, checker.Invalid, "worse: etcd 2 "},
+		"one of two releases is newer":   {runs{valid("1"), stale("2")}, runs{stale("2"), stale("3")}, checker.Invalid, "worse: etcd 3 "},
+		"a bad release hides nothing":    {runs{stale("1"), valid("2")}, runs{stale("1"), stale("2")}, checker.Invalid, "worse: etcd 2 "},
+		"nor does a larger cluster":      {runs{valid("1"), with(stale("1"), larger)}, runs{stale("1"), with(stale("1"), larger)}, checker.Invalid, "worse"},
+		"nor does another workload":      {runs{both(checker.Valid)}, runs{both(checker.Invalid)}, checker.Invalid, "worse: lock: "},
+		"a larger cluster is new":        {runs{valid("1")}, runs{valid("1"), with(stale("1"), larger)}, checker.Valid, "new: "},
+		"a missing test":                 {runs{valid("1"), with(valid("1"), counter)}, runs{valid("1")}, checker.Unknown, "not compared: etcd 1 counter"},
+		"a missing release":              {runs{valid("1"), valid("2")}, runs{valid("2")}, checker.Unknown, "not compared: etcd 1 "},
+		"a weaker test":                  {runs{valid("1")}, runs{with(valid("1"), weaker)}, checker.Unknown, "no new run matches"},
+		"unclear pairs":                  {runs{valid("1"), valid("2")}, runs{valid("3"), valid("4")}, checker.Unknown, "several configurations"},
+		"a run has lost its verdict":     {runs{valid("1")}, runs{valid("1"), unknown}, checker.Unknown, "has no verdict"},
+		"it never had one":               {runs{unknown}, runs{unknown}, checker.Valid, ""},
+		"a run has failed":               {runs{unknown}, runs{with(unknown, failed)}, checker.Unknown, "n1 did not start"},
+	} {
+		b := baseline(t, c.before, c.now)
+		if text := b.Document().Text(render.Log()); b.Verdict() != c.want || !strings.Contains(text, c.says) {
+			t.Errorf("%s: %v, want %v and %q:\n%s", name, b.Verdict(), c.want, c.says, text)
+		}
 	}
 }
 
@@ -147,7 +195,7 @@ func TestBaselineSaysWhatItNeeds(t *testing.T) {
 	if len(b.Worse) == 0 || len(b.Undecided) != 0 || b.Worse[0].After != "invalid" {
 		t.Errorf("%+v", b)
 	}
-	if _, err := CompareBaseline([]rundir.Results{before}, []rundir.Results{now}, []string{"stale raeds"}); err == nil || !strings.Contains(err.Error(), "stale ms p99") {
+	if _, err := CompareBaseline([]Group{{Runs: []rundir.Results{before}}}, []Group{{Runs: []rundir.Results{now}}}, []string{"stale raeds"}); err == nil || !strings.Contains(err.Error(), "stale ms p99") {
 		t.Errorf("an unknown figure: %v", err)
 	}
 	if b = baseline(t, []rundir.Results{before}, []rundir.Results{before}, "lost-write"); len(b.Worse) != 0 {

@@ -1,13 +1,11 @@
 package suites
 
 import (
-	"bytes"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline/reports"
-	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -30,6 +28,7 @@ func (m Summary) comparison() reports.Comparison {
 	}
 	c := reports.Compare(groups).WithRemarks(m.Suite.notes)
 	c.Notes = append([]string{m.note()}, m.Suite.Warnings...)
+	c.Limits = nil // each output of a suite has those of all its runs
 	return c
 }
 
@@ -94,43 +93,10 @@ func (m Summary) addTry(g *reports.Group, t Try) {
 	}
 }
 
-// answerText returns the comparison's table for the terminal, or "".
-func (m Summary) answerText() string {
+// comparisonDocument returns the answer and the tables of a suite that compares its cases, and nil for any other.
+func (m Summary) comparisonDocument() render.Document {
 	if !m.Suite.Compare {
-		return ""
+		return nil
 	}
-	if text := m.comparison().SummaryText(); text != "" {
-		return "\n" + text + "\n"
-	}
-	return ""
-}
-
-// writeAnswer writes the comparison's answer and its table as Markdown, and reports whether there is one.
-func (m Summary) writeAnswer(b *bytes.Buffer) bool {
-	if !m.Suite.Compare {
-		return false
-	}
-	c := m.comparison()
-	for _, sentence := range c.Answer {
-		fmt.Fprintf(b, "- %s\n", plain.Markdown(sentence))
-	}
-	for i, row := range c.Table() {
-		if i == 0 {
-			b.WriteString("\n")
-		}
-		for _, cell := range row {
-			fmt.Fprintf(b, "| %s ", plain.Markdown(cell))
-		}
-		if b.WriteString("|\n"); i == 0 {
-			b.WriteString(strings.Repeat("|---", len(row)) + "|\n")
-		}
-	}
-	if c.Answer == nil {
-		return false
-	}
-	for _, remark := range c.Remarks() {
-		fmt.Fprintf(b, "\n%s\n", plain.Markdown(remark))
-	}
-	b.WriteString("\n")
-	return true
+	return render.Document{render.Gap{}, m.comparison().Document()}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -38,7 +39,7 @@ func TestComparingSuiteLinksToItsRuns(t *testing.T) {
 	}
 	r := rundir.Results{Verdict: checker.Valid, Ops: rundir.Ops{Count: rundir.Count{Total: 1, OK: 1}}}
 	page := pageText(t, Sum(s, []Outcome{{State: Expected, Folder: "runs/a#1", Results: r}}))
-	for _, want := range []string{`<th><a href="#report-1">first`, `data-page="runs/a%231/index.html"`, "never run"} {
+	for _, want := range []string{`<th><a href="#report-1" rel="noreferrer">first`, `data-page="runs/a%231/index.html"`, "never run"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q", want)
 		}
@@ -90,8 +91,8 @@ func TestOverloadedRunsAreRepeated(t *testing.T) {
 		if attempts != len(c.overloaded) || m.State() != Expected {
 			t.Errorf("%s: %d attempts, want %d; %s", name, attempts, len(c.overloaded), m.Sentence())
 		}
-		if s.Compare && !strings.Contains(m.answerText(), " 77 ") {
-			t.Errorf("%s: the stale reads of the first attempt are missing:\n%s", name, m.answerText())
+		if text := m.comparisonDocument().Text(render.Log()); s.Compare && !strings.Contains(text, " 77 ") {
+			t.Errorf("%s: the stale reads of the first attempt are missing:\n%s", name, text)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package suites
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"maps"
@@ -11,55 +10,50 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/checker/consistency"
-	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/internal/base/lists"
-	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/render"
+	"github.com/faultline-dev/faultline/reports/rundir"
+	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
 // WriteFigures writes a Markdown document with the results of each case, including the numbers that
 // the checkers have computed.
 func (m Summary) WriteFigures(w io.Writer) error {
-	var b bytes.Buffer
-	fmt.Fprintf(&b, "# %s\n\n%s\n\n", plain.Markdown(m.Suite.Name), plain.Markdown(strings.TrimSpace(m.Suite.Description)))
-	fmt.Fprintf(&b, "%s Seed %d. This file was written by `faultline suite --figures`.\n\n", plain.Markdown(m.Sentence()), m.Seed)
-	if m.writeAnswer(&b) {
-		return m.writeCommands(w, &b)
+	results := m.comparisonDocument()
+	if results == nil {
+		results = m.caseFigures()
 	}
-	b.WriteString("| case | expected result | runs with this result | anomalies found | time to first anomaly | operations | duration of all runs |\n|---|---|--:|---|--:|--:|--:|\n")
-	for _, c := range m.Cases {
-		ops, under := 0, time.Duration(0)
-		for _, o := range c.Runs {
-			ops += o.Results.Ops.Total
-			under += o.Results.Duration
-		}
-		fmt.Fprintf(&b, "| %s | %s | %d of %d | %s | %s | %d | %s |\n", plain.Markdown(c.Name), plain.Markdown(c.Expect.String()),
-			c.Met, c.Of, plain.Markdown(c.rates()), c.firstAfter(), ops, under.Round(time.Second))
-	}
-	b.WriteString("\nThe time to the first anomaly is the median of all runs with an anomaly. The other numbers are medians, with minimum and maximum.\n")
-	for _, c := range m.Cases {
-		if lines := c.figures(); len(lines) > 0 {
-			fmt.Fprintf(&b, "\n**%s**\n\n", plain.Markdown(strings.TrimSpace(c.Name)))
-			for _, l := range lines {
-				fmt.Fprintf(&b, "- %s\n", plain.Markdown(l))
-			}
-		}
-	}
-	b.WriteString("\n")
-	return m.writeCommands(w, &b)
-}
-
-// writeCommands ends the document in b with the command of each case, and writes it.
-func (m Summary) writeCommands(w io.Writer, b *bytes.Buffer) error {
-	b.WriteString("## The commands\n\n")
+	var commands render.Code
 	for _, c := range m.Cases {
 		if len(c.Runs) > 0 && c.Runs[0].Results.Reproduce != "" {
-			// The commands in older journals may have several lines.
-			fmt.Fprintf(b, "    %s\n", strings.ReplaceAll(plain.Lines(c.Runs[0].Results.Reproduce), "\n", "\n    "))
+			commands = slices.AppendSeq(commands, strings.SplitSeq(c.Runs[0].Results.Reproduce, "\n")) // older ones have several lines
 		}
 	}
-	_, err := w.Write(b.Bytes())
-	return err
+	origin := fmt.Sprintf("%s Seed %d. This file was written by faultline suite --figures.", m.Sentence(), m.Seed)
+	return render.Document{
+		render.Title(m.Suite.Name), render.Paragraph(m.Suite.Description), render.Paragraph(origin),
+		results, m.limits(), render.Section{Title: "The commands", Body: render.Document{commands}},
+	}.WriteMarkdown(w)
+}
+
+// caseFigures returns a table of all cases, and then the figures of each.
+func (m Summary) caseFigures() render.Document {
+	var sections render.Document
+	table := render.Table{Head: []string{
+		"case", "expected result", "runs with this result", "anomalies found", "time to first anomaly", "operations of all runs", "duration of all runs",
+	}}
+	for _, c := range m.Cases {
+		ops, took := 0, time.Duration(0)
+		for _, o := range c.Runs {
+			ops, took = ops+o.Results.Ops.Total, took+o.Results.Duration
+		}
+		met := fmt.Sprintf("%d of %d", c.Met, c.Of)
+		table.Rows = append(table.Rows, render.Cells(c.Name, c.Expect.String(), met, c.rates(), c.firstAfter(), strconv.Itoa(ops), took.Round(time.Second).String()))
+		sections = append(sections, render.Section{Title: "Case " + c.Name, Body: render.Document{c.figures()}})
+	}
+	const legend = "The time to the first anomaly is the median of all runs with an anomaly. The numbers below are medians, with minimum and maximum."
+	return render.Document{table, render.Paragraph(legend), sections}
 }
 
 // rates returns how often each anomaly was found: "stale-read in 3 of 5".
@@ -88,14 +82,12 @@ func (c CaseSummary) rates() string {
 func (c CaseSummary) firstAfter() string {
 	var at []float64
 	for _, o := range c.Runs {
-		first := time.Duration(-1)
+		var times []float64
 		for _, a := range o.Results.Anomalies {
-			if first < 0 || a.Time < first {
-				first = a.Time
-			}
+			times = append(times, float64(a.Time))
 		}
-		if first >= 0 {
-			at = append(at, float64(first))
+		if times != nil {
+			at = append(at, slices.Min(times))
 		}
 	}
 	if len(at) == 0 {
@@ -106,10 +98,11 @@ func (c CaseSummary) firstAfter() string {
 
 // figures returns one line per checker metric, followed by the verdicts on consistency models. It
 // omits metrics that are zero in every run.
-func (c CaseSummary) figures() []string {
+func (c CaseSummary) figures() (lines render.List) {
 	all := map[string][]float64{}
-	models := map[string]map[checker.Verdict]int{} // model → verdict → number of runs
+	var runs []rundir.Results
 	for _, o := range c.Runs {
+		runs = append(runs, o.Results)
 		for _, k := range o.Results.Checks {
 			if k.Checker == "stats" || k.Checker == "power" {
 				continue // these figures exist for every case
@@ -118,50 +111,20 @@ func (c CaseSummary) figures() []string {
 				all[name] = append(all[name], v)
 			}
 		}
-		for model, v := range o.Results.Ladder {
-			if models[model] == nil {
-				models[model] = map[checker.Verdict]int{}
-			}
-			models[model][v]++
-		}
 	}
-	var lines []string
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		v := all[name]
 		if least, most := slices.Min(v), slices.Max(v); least != 0 || most != 0 {
 			lines = append(lines, fmt.Sprintf("%s: %s (%s to %s)", strings.ReplaceAll(name, "_", " "), number(lists.LowerMedian(v)), number(least), number(most)))
 		}
 	}
-	if len(models) > 0 {
-		lines = append(lines, "consistency for each connection: "+modelWords(models))
+	standing := verdict.StandingOf(runs, checker.PerConnection)
+	for _, v := range []checker.Verdict{checker.Valid, checker.Invalid, checker.Unknown} {
+		if models := standing.With(v); len(models) > 0 {
+			lines = append(lines, fmt.Sprintf("%s for each connection: %s", verdict.Claim{Verdict: v}, phrase.List(models)))
+		}
 	}
 	return lines
-}
-
-// modelWords returns the verdicts on consistency models and isolation levels as text, beginning
-// with the strongest model. Models that always hold are listed together.
-func modelWords(models map[string]map[checker.Verdict]int) string {
-	var always, others []string
-	levels := txn.Levels()
-	slices.Reverse(levels)
-	for _, model := range append(levels, consistency.Names()...) {
-		var s []string
-		for _, v := range []checker.Verdict{checker.Valid, checker.Invalid, checker.Unknown} {
-			if n := models[model][v]; n > 0 {
-				s = append(s, fmt.Sprintf("%s in %d", v, n))
-			}
-		}
-		switch {
-		case len(s) == 1 && models[model][checker.Valid] > 0:
-			always = append(always, model)
-		case len(s) > 0:
-			others = append(others, model+" "+strings.Join(s, ", "))
-		}
-	}
-	if len(always) > 0 {
-		others = append(others, "always "+strings.Join(always, ", "))
-	}
-	return strings.Join(others, "; ")
 }
 
 func number(v float64) string {

@@ -101,7 +101,7 @@ func TestFiguresKeepCommandsInTheirBlock(t *testing.T) {
 	t.Parallel()
 	m := Summary{Cases: []CaseSummary{{Runs: []Outcome{{Results: rundir.Results{Reproduce: "faultline run --plan '{\n# no heading\n}'"}}}}}}
 	var b bytes.Buffer
-	if err := m.WriteFigures(&b); err != nil || !strings.HasSuffix(b.String(), "\n\n    faultline run --plan '{\n    # no heading\n    }'\n") {
+	if err := m.WriteFigures(&b); err != nil || !strings.HasSuffix(b.String(), "\n\n```text\nfaultline run --plan '{\n# no heading\n}'\n```\n\n") {
 		t.Errorf("%v:\n%s", err, &b)
 	}
 }

@@ -13,7 +13,7 @@ import (
 func WriteJUnit(w io.Writer, summaries ...Summary) error {
 	var all []render.TestSuite
 	for _, m := range summaries {
-		s := render.TestSuite{Name: m.Suite.Name, Out: render.Document{m.warnings()}}
+		s := render.TestSuite{Name: m.Suite.Name, Out: render.Document{m.warnings(), m.comparisonDocument()}}
 		for _, c := range m.Cases {
 			parts := []CaseSummary{c}
 			if c.isSplit() {

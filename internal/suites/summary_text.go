@@ -1,11 +1,8 @@
 package suites
 
 import (
-	"bytes"
-	"errors"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/faultline-dev/faultline/reports/render"
 )
@@ -40,10 +37,7 @@ func (m Summary) WriteText(w io.Writer) error {
 		overview = append(overview, render.Gap{})
 	}
 	d := render.Document{overview, m.failures(failed), paragraphs(m.setupLines()), m.shortLimits(), g.forTerminal()}
-	if text := m.answerText(); text != "" {
-		d = append(d, render.Code(strings.Split(text, "\n")))
-	}
-	return append(d, m.verdict()).WriteText(w, render.Log())
+	return append(d, m.comparisonDocument(), m.verdict()).WriteText(w, render.Log())
 }
 
 // WriteMarkdown writes the summary as Markdown, for the summary page of a CI job. Failures come first.
@@ -51,13 +45,9 @@ func (m Summary) WriteMarkdown(w io.Writer) error {
 	d := render.Document{
 		m.verdict(), m.Grid().table(), paragraphs(m.setupLines()), m.situations(), m.failures(m.failed()),
 		render.Section{Title: limitsTitle, Body: render.Document{m.limits().Within(fileLimitLines, render.Screen{}, whereLimitsAre)}},
+		m.comparisonDocument(), m.promiseTable().document(false, m.pageOf), m.caseTable(false),
 	}
-	var answer bytes.Buffer
-	m.writeAnswer(&answer)
-	rest := render.Document{m.promiseTable().document(false, m.pageOf), m.caseTable(false)}
-	err := d.WriteMarkdown(w)
-	_, answerErr := answer.WriteTo(w)
-	return errors.Join(err, answerErr, rest.WriteMarkdown(w))
+	return d.WriteMarkdown(w)
 }
 
 const limitsTitle = "Limits of this result"

@@ -81,10 +81,9 @@ func TestWhyNamesModels(t *testing.T) {
 
 func TestFiguresNameIsolationLevels(t *testing.T) {
 	t.Parallel()
-	got := modelWords(map[string]map[checker.Verdict]int{
-		"serializable": {checker.Invalid: 5}, "snapshot-isolation": {checker.Valid: 5}, "read-committed": {checker.Valid: 5},
-	})
-	if want := "serializable invalid in 5; always snapshot-isolation, read-committed"; got != want {
+	ladder := map[string]checker.Verdict{"serializable": checker.Invalid, "snapshot-isolation": checker.Valid, "read-committed": checker.Valid}
+	got := strings.Join(CaseSummary{Runs: []Outcome{{Results: rundir.Results{Verdict: checker.Valid, Ladder: ladder}}}}.figures(), "; ")
+	if want := "valid for each connection: snapshot-isolation and read-committed; invalid for each connection: serializable"; got != want {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }

@@ -25,6 +25,15 @@ func (p Paragraph) markdown() string { return escapeMarkdown(string(p)) }
 
 func (p Paragraph) html() string { return element("p", "", escapeHTML(string(p))) }
 
+// A Title names a whole document.
+type Title string
+
+func (t Title) lines(s Screen) []string { return s.hang("", bold, string(t)) }
+
+func (t Title) markdown() string { return "# " + escapeMarkdown(string(t)) }
+
+func (t Title) html() string { return element("h1", "", escapeHTML(string(t))) }
+
 // A Gap is an empty line in text. Several in a row give one.
 type Gap struct{}
 

@@ -2,15 +2,16 @@ package command
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net/url"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/faultline-dev/faultline/cmd/faultline/recorded"
 	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/serve"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
@@ -46,7 +47,8 @@ nodes. Latencies and outages on an overloaded machine do not count.
 With --baseline it exits with 1 if a verdict or a consistency model is significantly
 worse than in the runs of that folder. --gate does the same for any figure of --verbose.
 Both need several runs on each side; if there are too few, compare prints how many
-to record.`,
+to record. It exits with 2 if a test of the baseline is missing, or if a run was killed
+or has no verdict any more.`,
 		Example: `  faultline compare runs/etcd-register-*
   faultline compare --html compare.html --baseline last-release/ runs/
   faultline compare --baseline last-release/ --gate "stale reads" runs/`,
@@ -74,17 +76,18 @@ func compareRuns(ctx context.Context, env *Env, f *compareFlags, args []string) 
 	if err := spareInputs(append([]string{f.baseline}, args...), output{"--html", f.html}); err != nil {
 		return err
 	}
-	groups, runs, err := recorded.Groups(ctx, env.Lab, args, f.options())
+	if f.baseline == "" && len(f.gates) > 0 {
+		return exit.Usagef("--gate needs a folder of earlier runs; add --baseline DIR")
+	}
+	runs, err := recorded.Collect(ctx, env.Lab, args, f.options())
 	if err != nil {
 		return &exit.Error{Code: exit.Usage, Err: err}
 	}
-	base := reports.Baseline{Worse: []reports.Regression{}}
+	groups, base := runs.Groups, reports.Baseline{Worse: []reports.Regression{}}
 	if f.baseline != "" {
-		if base, err = compareWith(env, f, runs); err != nil {
-			return err
+		if base, err = compareWith(ctx, env, f, runs); err != nil {
+			return exit.Usagef("--baseline %s: %w", f.baseline, err)
 		}
-	} else if len(f.gates) > 0 {
-		return exit.Usagef("--gate needs a folder of earlier runs; add --baseline DIR")
 	}
 	var pageDir string
 	if f.served != "" {
@@ -94,26 +97,33 @@ func compareRuns(ctx context.Context, env *Env, f *compareFlags, args []string) 
 		linkPages(groups, pageDir, "")
 	}
 	c := reports.Compare(groups)
+	for _, folder := range runs.Killed {
+		c.Limits = slices.Insert(c.Limits, 0, render.Statement{Kind: render.Warning, Rank: render.Limit, Text: folder + ": " + killedReason + "."})
+	}
 	if f.html != "" {
 		c.Dir = pageDir
 		if err := writeFile(f.html, func(w io.Writer) error { return reports.WriteCompareHTML(w, c, base) }); err != nil {
 			return err
 		}
 	}
-	if len(base.Worse) > 0 {
-		env.code = exit.Anomalies
-	}
+	env.code = exit.Of(base.Verdict())
 	if f.json {
 		return printJSON(env.Stdout, struct {
 			reports.Comparison
 			reports.Baseline
 		}{c, base})
 	}
+	var figures render.Document
 	if f.verbose {
-		return reports.WriteCompareText(env.Stdout, c, base)
+		figures = c.Figures()
+	} else {
+		c.Limits = c.Limits.Within(limitLines, render.Log(), "--verbose lists them all.")
 	}
-	return reports.WriteCompareSummary(env.Stdout, c, base)
+	return render.Document{c.Document(), figures, base.Document()}.WriteText(env.Stdout, render.Log())
 }
+
+// limitLines leaves room for a table on the same screen.
+const limitLines = 10
 
 // linkPages gives each run that has a report its address: the prefix, and its path as seen from the folder dir.
 func linkPages(groups []reports.Group, dir, prefix string) {
@@ -136,22 +146,15 @@ func linkPages(groups []reports.Group, dir, prefix string) {
 	}
 }
 
-// compareWith compares runs with the baseline. It warns about configurations that are missing from
-// the baseline, and fails if all of them are.
-func compareWith(env *Env, f *compareFlags, runs []rundir.Results) (reports.Baseline, error) {
-	before, err := recorded.ResultsIn(f.baseline)
+// compareWith compares runs with the baseline. A killed run on either side lets the comparison not pass.
+func compareWith(ctx context.Context, env *Env, f *compareFlags, now recorded.Runs) (reports.Baseline, error) {
+	before, err := recorded.Collect(ctx, env.Lab, []string{f.baseline}, f.options())
 	if err != nil {
-		return reports.Baseline{}, &exit.Error{Code: exit.Usage, Err: err}
+		return reports.Baseline{}, err
 	}
-	base, err := reports.CompareBaseline(before, runs, f.gates)
-	if err != nil {
-		return base, exit.Usagef("--gate: %w", err)
+	base, err := reports.CompareBaseline(before.Groups, now.Groups, f.gates)
+	for _, folder := range slices.Concat(before.Killed, now.Killed) {
+		base.Uncompared = append(base.Uncompared, folder+": "+killedReason+"; repeat it, and remove this folder")
 	}
-	for _, kind := range base.New {
-		fmt.Fprintf(env.Stderr, "the baseline has no run to compare with %s\n", kind)
-	}
-	if len(base.New) == len(reports.GroupByKind(runs)) {
-		return base, exit.Usagef("--baseline %s: none of its runs has the same system, workload and options as a given run", f.baseline)
-	}
-	return base, nil
+	return base, err
 }

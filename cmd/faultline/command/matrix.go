@@ -1,11 +1,10 @@
 package command
 
 import (
-	"fmt"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/faultline-dev/faultline/internal/suites"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
 )
 
@@ -21,11 +20,11 @@ func (env *Env) printMatrix(asJSON bool, asSuite string) error {
 	case asJSON:
 		return printJSON(env.Stdout, cells)
 	}
-	tw := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
+	table := render.Table{Unbroken: true}
 	for _, c := range cells {
-		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\n", c.System, c.Workload, strings.Join(c.Mode(), " "), c.Doc)
+		table.Rows = append(table.Rows, render.Cells(c.System, c.Workload, strings.Join(c.Mode(), " "), c.Doc))
 	}
-	return tw.Flush()
+	return render.Document{table}.WriteText(env.Stdout, render.Log())
 }
 
 // The values of --suite: all supported combinations, or one for each system and workload.

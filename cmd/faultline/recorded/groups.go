@@ -3,7 +3,6 @@ package recorded
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,47 +13,41 @@ import (
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
-// Groups returns the columns for reports.Compare, and all runs in them. Each path is a run, a history
-// file, or a folder of runs, which yields one column per configuration. Runs and histories without
-// stored results are checked first.
-func Groups(ctx context.Context, lab faultline.Lab, paths []string, o Options) ([]reports.Group, []rundir.Results, error) {
-	var groups []reports.Group
-	var all []rundir.Results
-	for _, path := range onlyRuns(paths) {
-		if found, folders, err := runsIn(path); err == nil {
-			groups = append(groups, byConfiguration(found, folders)...)
-			all = append(all, found...)
-			continue
-		}
-		r, folder, err := resultsOf(ctx, lab, path, o)
-		if err != nil {
-			return nil, nil, err
-		}
-		if target, err := filepath.EvalSymlinks(path); err == nil { // resolve runs/latest
-			path = target
-		}
-		if target, err := filepath.EvalSymlinks(folder); folder != "" && err == nil {
-			folder = target
-		}
-		groups = append(groups, reports.Group{Name: filepath.Base(path), Runs: []rundir.Results{r}, Folders: []string{folder}})
-		all = append(all, r)
-	}
-	nameColumns(groups)
-	return groups, all, nil
+// Runs are the runs and histories at some paths.
+type Runs struct {
+	// Groups are the columns for reports.Compare.
+	Groups []reports.Group
+	// Killed has the folders of the runs that have not ended. Groups includes those that have a history.
+	Killed []string
 }
 
-// byConfiguration returns the groups of reports.GroupByCluster, with the folders of their runs.
-func byConfiguration(runs []rundir.Results, folders []string) []reports.Group {
-	of := map[string][]string{}
-	for i := range runs {
-		name := reports.GroupByCluster(runs[i : i+1])[0].Name
-		of[name] = append(of[name], folders[i])
+// Collect reads runs, history files, and folders of runs, which yield one column per configuration. Runs and histories
+// without stored results are checked first.
+func Collect(ctx context.Context, lab faultline.Lab, paths []string, o Options) (all Runs, _ error) {
+	for _, path := range onlyRuns(paths) {
+		folders := runsIn(path)
+		if folders == nil {
+			g, err := all.read(ctx, lab, path, o)
+			if err != nil {
+				return all, err
+			}
+			all.Groups = append(all.Groups, g)
+			continue
+		}
+		var found []reports.Group
+		for _, folder := range folders {
+			g, err := all.read(ctx, lab, folder, o)
+			if errors.Is(err, fs.ErrNotExist) { // it has not even begun its history
+				all.Killed = append(all.Killed, folder)
+			} else if err != nil {
+				return all, err
+			}
+			found = append(found, g)
+		}
+		all.Groups = append(all.Groups, reports.GroupByCluster(found...)...)
 	}
-	groups := reports.GroupByCluster(runs)
-	for i, g := range groups {
-		groups[i].Folders = of[g.Name]
-	}
-	return groups
+	nameColumns(all.Groups)
+	return all, nil
 }
 
 // onlyRuns removes folders of suites from paths. It also removes the link runs/latest if paths
@@ -72,56 +65,49 @@ func onlyRuns(paths []string) []string {
 	})
 }
 
-// resultsOf returns the stored results of a run, and its folder. If there are none, it checks the run
-// or history.
-func resultsOf(ctx context.Context, lab faultline.Lab, path string, o Options) (r rundir.Results, dir string, err error) {
+// read returns a group with the stored results of a run. If there are none, it checks the run or history.
+func (all *Runs) read(ctx context.Context, lab faultline.Lab, path string, o Options) (reports.Group, error) {
 	folder, err := rundir.Open(path)
 	if err != nil {
-		return r, "", err
+		return reports.Group{}, err
 	}
-	if folder.Path != "" {
-		if r, err := folder.Results(); err == nil || !errors.Is(err, os.ErrNotExist) {
-			return r, folder.Path, err
-		}
+	r, err := folder.Results()
+	if folder.Path == "" || errors.Is(err, fs.ErrNotExist) {
+		r, err = all.check(ctx, lab, path, o)
 	}
+	if err != nil {
+		return reports.Group{}, err
+	}
+	if target, err := filepath.EvalSymlinks(path); err == nil { // resolve runs/latest
+		path = target
+	}
+	return reports.Group{Name: filepath.Base(path), Runs: []rundir.Results{r}, Folders: []string{folder.Path}}, nil
+}
+
+func (all *Runs) check(ctx context.Context, lab faultline.Lab, path string, o Options) (rundir.Results, error) {
 	o.Weaker = true
 	c, err := Check(ctx, lab, path, o)
 	if err != nil {
-		return r, "", err
+		return rundir.Results{}, err
 	}
-	r, err = c.Results()
-	return r, folder.Path, err
+	if c.Run != nil && slices.ContainsFunc(c.Histories(), func(own Checked) bool { return own.History == nil || !own.History.Ended }) {
+		all.Killed = append(all.Killed, path)
+	}
+	return c.Results()
 }
 
-// ResultsIn returns the results of all runs in a folder.
-func ResultsIn(dir string) ([]rundir.Results, error) {
-	all, _, err := runsIn(dir)
-	return all, err
-}
-
-// runsIn returns the results of all runs in a folder, and the folder of each.
-func runsIn(dir string) (all []rundir.Results, folders []string, err error) {
-	files, err := fs.Glob(os.DirFS(dir), "*/"+rundir.ResultsFile)
-	if err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", dir, err)
-	}
-	for _, file := range files {
-		file = filepath.Join(dir, file)
-		if fi, err := os.Lstat(filepath.Dir(file)); err != nil || !fi.IsDir() {
-			continue // a link, such as "latest", or one that leads out of dir
+// runsIn returns the folders of the runs in a folder, also of those that have no results.
+func runsIn(dir string) (folders []string) {
+	entries, _ := os.ReadDir(dir) // the caller takes any other path for a run or a history, and reports what is wrong with it
+	for _, entry := range entries {
+		folder := filepath.Join(dir, entry.Name())
+		has := func(name string) bool {
+			_, err := os.Lstat(filepath.Join(folder, name))
+			return err == nil
 		}
-		folder, err := rundir.Open(filepath.Dir(file))
-		if err != nil {
-			return nil, nil, err
+		if entry.IsDir() && (has(rundir.TestFile) || has(rundir.ResultsFile)) { // a link, such as "latest", is no folder
+			folders = append(folders, folder)
 		}
-		r, err := folder.Results()
-		if err != nil {
-			return nil, nil, err
-		}
-		all, folders = append(all, r), append(folders, folder.Path)
 	}
-	if len(all) == 0 {
-		return nil, nil, fmt.Errorf("%s contains no runs with results", dir)
-	}
-	return all, folders, nil
+	return folders
 }

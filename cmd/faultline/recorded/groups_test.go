@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -54,8 +53,8 @@ func TestLinksToRunsAreSkipped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if all, err := ResultsIn(dir); err == nil || !strings.Contains(err.Error(), "contains no runs") {
-		t.Errorf("%d results, %v", len(all), err)
+	if all := runsIn(dir); all != nil {
+		t.Errorf("got %q", all)
 	}
 }
 
@@ -69,7 +68,7 @@ func TestNamesOfFoldersAreNoPatterns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if all, err := ResultsIn(filepath.Join(dir, "*")); err == nil || !strings.Contains(err.Error(), "contains no runs") {
-		t.Errorf("%d results, %v", len(all), err)
+	if all := runsIn(filepath.Join(dir, "*")); all != nil {
+		t.Errorf("got %q", all)
 	}
 }

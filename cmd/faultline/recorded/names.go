@@ -30,6 +30,9 @@ func nameColumns(groups []reports.Group) {
 		seen, rows := map[string]bool{}, namesFrom(withDefaults(columns), settings)
 		for i, g := range columns {
 			g.Row = rows[i]
+			if len(columns) < len(groups) && strings.Contains(g.Runs[0].Workload, ",") { // its workloads join other subjects
+				g.Row = subject + ": " + g.Row
+			}
 			name := names[i]
 			if same[name] > 1 {
 				name += " seed " + strconv.FormatUint(g.Runs[0].Seed, 10)

@@ -50,7 +50,7 @@ func TestClustersOfDifferentSizesStayApart(t *testing.T) {
 	for _, nodes := range []int{3, 5, 3} {
 		runs = append(runs, rundir.Results{System: "raft", Workload: "lock", Nodes: nodes})
 	}
-	groups := byConfiguration(runs, make([]string, len(runs)))
+	groups := reports.GroupByCluster(reports.Group{Runs: runs})
 	nameColumns(groups)
 	if len(groups) != 2 || len(groups[0].Runs) != 2 || groups[0].Row != "nodes=3" || groups[1].Name != "nodes=5" {
 		t.Errorf("got %+v", groups)
@@ -65,7 +65,7 @@ func TestFaultsShareARowButClientProgramsDoNot(t *testing.T) {
 			runs = append(runs, rundir.Results{System: "redis", Workload: "lock", Client: client, Nemesis: []string{fault}})
 		}
 	}
-	groups := byConfiguration(runs, make([]string, len(runs)))
+	groups := reports.GroupByCluster(reports.Group{Runs: runs})
 	nameColumns(groups)
 	var rows []string
 	for _, g := range groups {

@@ -108,8 +108,13 @@ func perform(t *testing.T, d drawn) *execution {
 	}
 	group := reports.Group{Name: "raft", Runs: []rundir.Results{e.results}, Folders: []string{folder.Path}}
 	comparison := reports.Compare([]reports.Group{group})
-	if rows := comparison.Table(); len(rows) > 1 {
-		e.addCells(rows[0], rows[1])
+	var compared strings.Builder
+	if err := comparison.Document().WriteMarkdown(&compared); err != nil {
+		t.Fatal(err)
+	}
+	lines := strings.Split(strings.ReplaceAll(compared.String(), `\`, ""), "\n")
+	if rule := slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, "|---") }); comparison.Answer != nil {
+		e.addCells(strings.Split(lines[rule-1], "|"), strings.Split(lines[rule+1], "|"))
 	}
 	for _, row := range comparison.Situations {
 		maps.Copy(e.cells, row.Cells)

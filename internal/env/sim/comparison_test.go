@@ -136,6 +136,6 @@ func (e *execution) severalRuns() {
 	e.rule("another number of nodes is another cluster", true, func() bool {
 		larger := e.results
 		larger.Nodes += 2
-		return len(reports.GroupByCluster([]rundir.Results{e.results, larger, e.results})) == 2
+		return len(reports.GroupByCluster(e.groupOf(e.results, larger, e.results))) == 2
 	})
 }

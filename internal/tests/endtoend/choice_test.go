@@ -9,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/cmd/faultline/recorded"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -21,11 +22,11 @@ func compared(t *testing.T, tests ...faultline.Test) (reports.Comparison, map[st
 		test.Options["vary"] = "false"
 		folders = append(folders, storedRun(t, test).Folder)
 	}
-	groups, _, err := recorded.Groups(t.Context(), testlab.Lab(), folders, recorded.Options{})
+	runs, err := recorded.Collect(t.Context(), testlab.Lab(), folders, recorded.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, cells := reports.Compare(groups), map[string]map[string]string{}
+	c, cells := reports.Compare(runs.Groups), map[string]map[string]string{}
 	for _, row := range c.Situations {
 		cells[row.Name] = row.Cells
 	}
@@ -53,8 +54,9 @@ func TestCompareTellsAFencedLockFromALease(t *testing.T) {
 	if err := reports.WriteCompareHTML(&page, c, reports.Baseline{}); err != nil {
 		t.Fatal(err)
 	}
-	if len(c.Answer) != 4 || !strings.Contains(page.String(), "<h1>Which lock") || !strings.Contains(c.SummaryText(), "holder paused") {
-		t.Errorf("got %q, and the table:\n%s", c.Answer, c.SummaryText())
+	text := c.Document().Text(render.Log())
+	if len(c.Answer) != 4 || !strings.Contains(page.String(), "<h1>Which lock") || !strings.Contains(text, "holder paused") {
+		t.Errorf("got %q, and the table:\n%s", c.Answer, text)
 	}
 }
 
@@ -85,6 +87,20 @@ func TestCompareShowsStoresAndStrategiesInOneTable(t *testing.T) {
 		row := cells[name]
 		if !strings.HasPrefix(row["stale reads"], want) || row["stale reads"] == "not tested" || !strings.HasSuffix(row["hit rate"], "%") {
 			t.Errorf("%s: got %q", name, cells)
+		}
+	}
+}
+
+func TestCompareShowsEachWorkloadOfARun(t *testing.T) {
+	t.Parallel()
+	all := func(reads string) faultline.Test {
+		return faultline.Test{Workload: "lock,register,cache", Nemesis: "partition:leader", Options: map[string]string{"reads": reads}}
+	}
+	c, _ := compared(t, all("linearizable"), all("local"))
+	text := strings.Join(strings.Fields(c.Document().Text(render.Log())), " ")
+	for _, want := range []string{"Which lock", "must be current: reads=linearizable served", "Stale reads: reads=local", "both, for reads"} {
+		if !strings.Contains(text, want) || strings.Contains(text, "not read") {
+			t.Errorf("%q is missing, or a history was not read:\n%s", want, text)
 		}
 	}
 }

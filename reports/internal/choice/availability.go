@@ -83,13 +83,14 @@ func worstLoss(runs []Run) Cell {
 // onAvailability returns the advice of a table whose column has the cells of availableCell.
 func (t *Table) onAvailability(column int) string {
 	const condition = "If it must work while a server is down: "
-	working, stopping := t.graded(column, safe), t.graded(column, risky)
+	working := t.recommended(func(r Row) bool { return r.Cells[column].Grade == safe })
+	stopping := t.graded(column, risky)
 	switch {
 	case working == nil && stopping == nil:
-		return condition + "no run has tested that."
+		return condition + "no run with a verdict has tested that."
 	case stopping == nil:
 		return condition + tradeoff.Names(working) + " did."
-	case len(t.graded(column, untested)) == 0 && working != nil:
+	case working != nil && len(working)+len(stopping)+len(t.graded(column, irrelevant)) == len(t.Rows):
 		return condition + tradeoff.Names(stopping) + " did not, and all others did."
 	}
 	return condition + tradeoff.Names(stopping) + " did not."

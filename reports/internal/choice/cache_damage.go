@@ -48,7 +48,7 @@ func damageTable(candidates []Candidate) *Table {
 		for column := range cacheColumns {
 			row.Cells = append(row.Cells, c.measured().cacheCell(column))
 		}
-		t.Rows = append(t.Rows, row)
+		t.Rows = append(t.Rows, row.judged(c))
 	}
 	return t
 }
@@ -92,9 +92,8 @@ func (c Candidate) cacheCell(column int) Cell {
 // staleTally adds the stale reads that only the checker counts: the misses of a node that is behind.
 func (r Run) staleTally() tally {
 	t := r.cache.tallies[staleReads]
-	counted, _ := verdict.StaleReads(&r.Results)
 	age, _ := r.Staleness()
-	t.found, t.worst = max(t.found, counted), max(t.worst, age)
+	t.found, t.worst = max(t.found, r.DamageCounts()[caches.StaleRead]), max(t.worst, age)
 	return t
 }
 

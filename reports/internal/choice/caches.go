@@ -23,6 +23,8 @@ const (
 	hitRateColumn
 )
 
+const expiryNotTested = "expiry not tested"
+
 func storeColumn(s situation) column {
 	c := serverColumn(s)
 	c.field = ""
@@ -75,10 +77,11 @@ func cacheTable(candidates []Candidate) *Table {
 		said.addAboutCache(c.measured())
 		row := Row{Name: c.Name, Cells: c.measured().cacheCells(), totals: damage.Fields(totals)}
 		row.isDecided = slices.ContainsFunc(slices.Concat(row.Cells, totals.Cells), Cell.isDecided)
-		t.Rows = append(t.Rows, row)
+		t.Rows = append(t.Rows, row.judged(c))
 	}
-	t.Answer = []string{damage.onStaleReads(), damage.onCatchingUp(), damage.onExpiry(), t.onAvailability(writableColumn)}
-	t.Notes = slices.Concat(t.cacheNotes(candidates, columns), said.notes())
+	advice := cacheAdvice{Table: damage, situations: t}
+	t.Answer = []string{advice.onStaleReads(), advice.onCatchingUp(), advice.onExpiry(), t.onAvailability(writableColumn)}
+	t.Notes = slices.Concat(t.cacheNotes(candidates, columns), said.Notes(len(candidates)))
 	return t
 }
 
@@ -146,7 +149,7 @@ func (c Candidate) storeCell(s situation) Cell {
 	case (s == crash || s == serverRestart) && !hadPowerCut:
 		cell.Detail = "power cuts not tested"
 	case !isSafe(lateExpiry):
-		cell.Detail = "expiry not tested"
+		cell.Detail = expiryNotTested
 	}
 	return cell
 }
@@ -230,7 +233,7 @@ func (r *remarks) addAboutCache(c Candidate) {
 	for _, s := range []situation{otherFault, noFault} {
 		runs := c.only(func(run *cacheRun) bool { return !inColumn(run) && run.met[noFault] == (s == noFault) })
 		if cell, found := runs.damageCell(s); found {
-			r.add(c.Name, "Other runs showed this "+serverColumn(s).when+": "+cell.String()+".")
+			r.Add(c.Name, "Other runs showed this "+serverColumn(s).when+": "+cell.String()+".")
 		}
 	}
 }

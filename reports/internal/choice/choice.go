@@ -16,6 +16,8 @@ import (
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
+	"github.com/faultline-dev/faultline/reports/render"
+	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 // A Run is a run with what its history shows. At most one of the pointers is set.
@@ -23,6 +25,8 @@ type Run struct {
 	tradeoff.Run
 	// Variant is "" for most runs. Otherwise it says how the run differs from them, as in "with default timers".
 	Variant string
+	// Promise is that of the run's test.
+	Promise checker.Promise
 
 	lock  *lockRun
 	cache *cacheRun
@@ -64,6 +68,20 @@ func (c Candidate) measured() Candidate {
 	return c
 }
 
+// whyUnjudged returns why one of the candidate's runs has no verdict, or "" if each has one.
+func (c Candidate) whyUnjudged() string {
+	var all []rundir.Results
+	for _, r := range c.Runs {
+		all = append(all, r.Results)
+	}
+	for _, last := range tradeoff.LastAttempts(all) {
+		if r := &all[last]; r.Verdict == checker.Unknown {
+			return checker.Short(cmp.Or(r.Error, r.Why()))
+		}
+	}
+	return ""
+}
+
 // A Table compares some candidates.
 type Table struct {
 	Question string
@@ -72,33 +90,22 @@ type Table struct {
 	// Header names the rows, and then each of their cells.
 	Header []string
 	Rows   []Row
-	// Legend defines the columns.
-	Legend []Term
 	Notes  []string
 
-	// firstHalf is the number of columns, after the names, in the first of the table's Halves.
+	// legend defines the columns.
+	legend render.Statements
+	// firstHalf is the number of columns, after the names, in the first of the two tables that text shows.
 	firstHalf int
 	// fields has the name in JSON of each column whose heading differs from it.
 	fields map[string]string
 }
 
-// A Term is a heading with its meaning.
-type Term struct{ Name, Meaning string }
-
 func (t *Table) addColumn(c column) {
 	t.Header = append(t.Header, c.heading)
-	t.Legend = append(t.Legend, Term{c.heading, c.meaning})
+	t.legend = append(t.legend, render.Statement{Kind: render.Kind(c.heading), Text: c.meaning})
 	if c.field != "" {
 		t.fields[c.heading] = c.field
 	}
-}
-
-// Remarks returns the legend and the notes as sentences.
-func (t *Table) Remarks() (all []string) {
-	for _, term := range t.Legend {
-		all = append(all, term.Name+": "+term.Meaning)
-	}
-	return append(all, t.Notes...)
 }
 
 // Fields returns the cells of a row by their names in JSON.
@@ -121,6 +128,21 @@ type Row struct {
 	totals map[string]string
 	// isDecided is set if the runs have shown anything about the candidate, good or bad.
 	isDecided bool
+	// runs are those that were measured. isJudged is set if all runs were measured, and have a verdict.
+	runs     []Run
+	isJudged bool
+}
+
+// judged returns the row with what the advice must know about the runs of its candidate.
+func (r Row) judged(c Candidate) Row {
+	r.runs = c.measured().Runs
+	r.isJudged = len(r.runs) == len(c.Runs) && c.whyUnjudged() == ""
+	return r
+}
+
+// allRuns reports whether something is true of each run of the row.
+func (r Row) allRuns(is func(Run) bool) bool {
+	return !slices.ContainsFunc(r.runs, func(run Run) bool { return !is(run) })
 }
 
 // A Cell is a short statement about a candidate.
@@ -131,7 +153,7 @@ type Cell struct {
 	// Bar is the cell's figure as a percentage of the largest one in its column, or 0.
 	Bar int
 	// Variants has what runs of another variant have shown in the same situation.
-	Variants []Variant
+	Variants []render.Cell
 
 	figure float64
 }
@@ -181,16 +203,17 @@ func New(candidates []Candidate) *Table {
 	}
 	t.separateVariants(candidates, tableOf)
 	t.scaleBars()
-	var runs []tradeoff.Run
+	t.Notes = append(t.Notes, tradeoff.Releases(runsOf(candidates...))...)
+	return t
+}
+
+func runsOf(candidates ...Candidate) (runs []tradeoff.Run) {
 	for _, c := range candidates {
 		for _, r := range c.Runs {
 			runs = append(runs, r.Run)
 		}
 	}
-	if releases := tradeoff.Releases(runs); releases != "" {
-		t.Notes = append(t.Notes, releases)
-	}
-	return t
+	return runs
 }
 
 func anyRun(candidates []Candidate, is func(Run) bool) bool {
@@ -212,28 +235,6 @@ func (t *Table) scaleBars() {
 	}
 }
 
-// Texts returns the header and the rows as text.
-func (t *Table) Texts() [][]string {
-	rows := [][]string{t.Header}
-	for _, r := range t.Rows {
-		row := []string{r.Name}
-		for _, c := range r.Cells {
-			row = append(row, c.String())
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
-// Halves returns Texts as two narrower tables, which fit a terminal.
-func (t *Table) Halves() (first, second [][]string) {
-	for _, row := range t.Texts() {
-		first = append(first, row[:1+t.firstHalf])
-		second = append(second, slices.Concat(row[:1], row[1+t.firstHalf:]))
-	}
-	return first, second
-}
-
 // names returns the names of some rows.
 func (t *Table) names(keep func(Row) bool) (names []string) {
 	for _, r := range t.Rows {
@@ -244,64 +245,33 @@ func (t *Table) names(keep func(Row) bool) (names []string) {
 	return names
 }
 
+// recommended is like names, for advice that speaks for a row. It leaves out those with a run that proves nothing.
+func (t *Table) recommended(keep func(Row) bool) []string {
+	return t.names(func(r Row) bool { return r.isJudged && keep(r) })
+}
+
 // graded returns the names of the rows with some grade in a column.
 func (t *Table) graded(column int, g Grade) []string {
 	return t.names(func(r Row) bool { return r.Cells[column].Grade == g })
 }
 
-// best returns the row with the lowest figure in a column, or with the highest one if sign is negative. It considers
-// only the rows that keep accepts.
-func (t *Table) best(column int, sign float64, keep func(Row) bool) (best Row, found bool) {
-	for _, r := range t.Rows {
-		figure := r.Cells[column].figure
-		if figure > 0 && keep(r) && (!found || sign*figure < sign*best.Cells[column].figure) {
-			best, found = r, true
-		}
-	}
-	return best, found
-}
+// remarks collects sentences about candidates.
+type remarks struct{ tradeoff.Remarks }
 
-// remarks collects sentences about candidates. Those with the same sentence share a note.
-type remarks struct {
-	sentences []string
-	about     map[string][]string
-}
-
-func (r *remarks) add(name, sentence string) {
-	if r.about == nil {
-		r.about = map[string][]string{}
-	}
-	if r.about[sentence] == nil {
-		r.sentences = append(r.sentences, sentence)
-	}
-	r.about[sentence] = append(r.about[sentence], name)
-}
-
-// addRest adds what the cells of a candidate do not show: other anomalies, and runs that could not be measured.
+// addRest adds what the cells of a candidate do not show: other damage, and runs that prove nothing.
 func (r *remarks) addRest(c Candidate, shown ...string) {
-	counts := map[string]int{}
-	for _, run := range c.Runs {
-		for name, n := range run.AnomalyCounts() {
-			if !slices.Contains(shown, name) {
-				counts[name] = max(counts[name], n)
-			}
-		}
-	}
+	counts := tradeoff.WorstDamage(runsOf(c))
+	maps.DeleteFunc(counts, func(name string, _ int) bool { return slices.Contains(shown, name) })
 	var others []string
 	for _, name := range slices.SortedFunc(maps.Keys(counts), anomaly.Compare) {
 		others = append(others, checker.Short(name)+" × "+phrase.Thousands(counts[name]))
 	}
 	if others != nil {
-		r.add(c.Name, "A single run also found up to "+phrase.List(others)+".")
+		r.Add(c.Name, "A single run also found up to "+phrase.List(others)+".")
 	}
-	if len(c.measured().Runs) < len(c.Runs) {
-		r.add(c.Name, "The table leaves out runs whose history was not read.")
+	if why := c.whyUnjudged(); why != "" {
+		r.Add(c.Name, "Not recommended, because a run has no verdict: "+strings.TrimSuffix(why, ".")+".")
+	} else if len(c.measured().Runs) < len(c.Runs) {
+		r.Add(c.Name, "Not recommended, because the table leaves out runs whose history was not read.")
 	}
-}
-
-func (r *remarks) notes() (notes []string) {
-	for _, sentence := range r.sentences {
-		notes = append(notes, tradeoff.Names(r.about[sentence])+": "+sentence)
-	}
-	return notes
 }

@@ -1,6 +1,7 @@
 package choice
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -36,7 +37,10 @@ func observed(t *testing.T, workload, text string, c checker.Checker, edit func(
 			t.Fatal(err)
 		}
 	}
-	return Observe(tradeoff.Run{Results: r, Page: "run.html"}, h)
+	r.Verdict = cmp.Or(r.Verdict, checker.Valid)
+	run := Observe(tradeoff.Run{Results: r, Page: "run.html"}, h)
+	run.Promise = checker.Promise{NotEarly: true, NotLate: true}
+	return run
 }
 
 // lockRunOf reads a timeline in which the client A works at n1, and B at n2. Their leases last 4 s.
@@ -177,7 +181,7 @@ func TestTheTableOfLocksJoinsRunsAndAdvises(t *testing.T) {
 	}
 	text := strings.Join(slices.Concat(table.Answer, table.Notes), "\n")
 	for _, want := range []string{
-		"fenced lost none, but some situations were not tested", "every lock had two when the holder was paused",
+		"fenced lost none when the holder was paused.", "every lock had two when the holder was paused",
 		"plain was the fastest to acquire, in 10 ms", "naive: The runs also showed two holders and a lost update without any fault",
 		`To test "all servers restart"`,
 	} {
@@ -190,6 +194,55 @@ func TestTheTableOfLocksJoinsRunsAndAdvises(t *testing.T) {
 	}
 	if New([]Candidate{{"calm", []Run{lockRunOf(t, visits("A", 1, 0, 1))}}}) != nil {
 		t.Error("a run without faults has a table of situations")
+	}
+}
+
+func TestALockIsRecommendedOnlyForWhatItPromisesAndHasShown(t *testing.T) {
+	t.Parallel()
+	const partition = "2-8 partition:leader n1"
+	tested := func() Run {
+		return lockRunOf(t, partition, takes("A", "?", 3), visits("B", 6, 0, 2), visits("B", 9, 2, 3))
+	}
+	unjudged, leased, unread := tested(), tested(), tested()
+	unjudged.Verdict, leased.lock.promise, unread.lock = checker.Unknown, locks.WithinLease, nil
+	table := New([]Candidate{
+		{"proven", []Run{tested()}},
+		{"unjudged", []Run{tested(), unjudged}},
+		{"unread", []Run{tested(), unread}},
+		{"leased", []Run{leased}},
+		{"idle", []Run{lockRunOf(t, partition, takes("A", "?", 3), takes("B", "", 6))}},
+	})
+	for i, want := range []string{"lost: proven lost none when the leader was cut off.", "harm: proven, leased and idle never had two holders when"} {
+		if !strings.Contains(table.Answer[i], want) {
+			t.Errorf("got %q, want %q", table.Answer[i], want)
+		}
+	}
+	if notes := strings.Join(table.Notes, " "); !strings.Contains(notes, "unjudged: Not recommended, because a run has no verdict") {
+		t.Error(notes)
+	}
+}
+
+func TestACacheIsRecommendedOnlyForWhatItPromisesAndHasShown(t *testing.T) {
+	t.Parallel()
+	expiring := sets(1, 1, 4)
+	for name, c := range map[string]struct {
+		change         func(*Run)
+		current, exact bool
+	}{
+		"it keeps its promises":      {func(*Run) {}, true, true},
+		"it promises less":           {func(r *Run) { r.Promise = checker.Promise{Documented: checker.Guarantee{Model: "sequential"}} }, false, false},
+		"until a fail-over":          {func(r *Run) { r.Promise.Documented = checker.Guarantee{Model: "linearizable", Until: "failover"} }, false, true},
+		"another workload was stale": {func(r *Run) { r.Elsewhere = true }, false, true},
+		"no verdict":                 {func(r *Run) { r.Verdict = checker.Unknown }, false, false},
+		"nobody read after expiry":   {func(r *Run) { r.cache.tallies[lateExpiry].chances = 0 }, true, false},
+	} {
+		r := cacheRunOf(t, "2-5 clock:jump n1;"+expiring+gets(3, "1")+gets(6, "null"))
+		r.Checks = []rundir.Check{{Figures: map[string]float64{"stale_reads": 0}}}
+		c.change(&r)
+		answer := strings.Join(cacheTable([]Candidate{{"A", []Run{r}}}).Answer, " ")
+		if strings.Contains(answer, "current: A ") != c.current || strings.Contains(answer, "on time: A ") != c.exact {
+			t.Errorf("%s: %s", name, answer)
+		}
 	}
 }
 
@@ -386,9 +439,9 @@ func TestChangesAgreeWithAScan(t *testing.T) {
 func TestNamesStayText(t *testing.T) {
 	t.Parallel()
 	run := cacheRunOf(t, "2-6 kill:leader n3;"+sets(1, 1, 0)+sets(3, 2, 0)+"5 n2 get k 1")
-	page, err := New([]Candidate{{"<script>", []Run{run}}}).HTML()
-	if err != nil || strings.Contains(string(page), "<script>") || !strings.Contains(string(page), `href="run.html#objects"`) {
-		t.Errorf("%v: %s", err, page)
+	page := New([]Candidate{{"<script>", []Run{run}}}).Page().HTML()
+	if strings.Contains(string(page), "<script>") || !strings.Contains(string(page), `href="run.html#objects"`) {
+		t.Error(page)
 	}
 }
 

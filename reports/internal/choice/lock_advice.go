@@ -1,8 +1,11 @@
 package choice
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
+	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
 )
@@ -14,40 +17,50 @@ type lockAdvice struct {
 	outcomes map[string][situations]outcome // by the name of a row
 }
 
-// had reports whether something happened to a lock in any situation.
-func (a lockAdvice) had(r Row, what func(outcome) bool) bool {
-	all := a.outcomes[r.Name]
-	return slices.ContainsFunc(all[:], what)
-}
-
-// keepsUpdates reports whether a lock was in all situations, and has never lost an update.
-func (a lockAdvice) keepsUpdates(r Row) bool {
-	for s := range lockColumns {
-		if r.Cells[s].Grade != irrelevant && !a.outcomes[r.Name][s].updatesRead {
-			return false
-		}
+// proven returns the locks that may be recommended against some harm, and words for the situations that show it. Such
+// a lock has one of the promises, and was tested in each of the given situations in which any lock was.
+func (a lockAdvice) proven(among []situation, tested, harmed func(outcome) bool, promises ...locks.Promise) (names []string, when string) {
+	among = slices.DeleteFunc(slices.Clone(among), func(s situation) bool {
+		return a.names(func(r Row) bool { return tested(a.outcomes[r.Name][s]) }) == nil
+	})
+	names = a.recommended(func(r Row) bool {
+		all := a.outcomes[r.Name]
+		fails := func(s situation) bool { return harmed(all[s]) || !tested(all[s]) && r.Cells[s].Grade != irrelevant }
+		isTested := slices.ContainsFunc(among, func(s situation) bool { return tested(all[s]) })
+		isPromised := r.allRuns(func(run Run) bool { return slices.Contains(promises, run.lock.promise) })
+		return isPromised && isTested && !slices.ContainsFunc(among, fails) && !slices.ContainsFunc(all[lockColumns:], harmed)
+	})
+	var whens []string
+	for _, s := range among {
+		whens = append(whens, lockColumn(s).when)
 	}
-	return !a.losesUpdates(r)
+	if len(among) == int(lockColumns) {
+		return names, "in any situation"
+	}
+	return names, phrase.List(whens)
 }
 
-func (a lockAdvice) losesUpdates(r Row) bool {
-	return a.had(r, func(o outcome) bool { return o.lostUpdate })
+// keepingUpdates returns the locks that promise to lose no update, and have lost none.
+func (a lockAdvice) keepingUpdates() (names []string, when string) {
+	var all []situation
+	for s := range lockColumns {
+		all = append(all, s)
+	}
+	isLost := func(o outcome) bool { return o.lostUpdate }
+	return a.proven(all, func(o outcome) bool { return o.updatesRead || isLost(o) }, isLost, locks.Exclusion, locks.FencedData)
 }
 
 func (a lockAdvice) onUpdates() string {
 	const condition = "If no update may be lost: "
-	if keeping := a.names(a.keepsUpdates); keeping != nil {
-		sentence := condition + tradeoff.Names(keeping) + " lost none in any situation."
-		keepsWithoutToken := func(r Row) bool { return a.keepsUpdates(r) && r.Cells[tokenColumn].Text == noToken }
-		if a.names(keepsWithoutToken) == nil {
-			sentence += " That needs data that check the fencing token."
-		}
-		return sentence
+	keeping, when := a.keepingUpdates()
+	if keeping == nil {
+		return condition + "no lock here both promises that and has shown it, so let the data refuse a former holder."
 	}
-	if open := a.names(func(r Row) bool { return !a.losesUpdates(r) }); open != nil {
-		return condition + tradeoff.Names(open) + " lost none, but some situations were not tested."
+	sentence := condition + tradeoff.Names(keeping) + " lost none " + when + "."
+	if a.names(func(r Row) bool { return slices.Contains(keeping, r.Name) && r.Cells[tokenColumn].Text == noToken }) == nil {
+		sentence += " That needs data that check the fencing token."
 	}
-	return condition + "every lock here lost one, so let the data refuse a former holder."
+	return sentence
 }
 
 func (a lockAdvice) onHolders() string {
@@ -61,36 +74,40 @@ func (a lockAdvice) onHolders() string {
 			rest = append(rest, s)
 		}
 	}
-	single := a.names(func(r Row) bool {
-		all := a.outcomes[r.Name]
-		doubled := slices.ContainsFunc(rest, func(s situation) bool { return all[s].twoHolders })
-		tested := slices.ContainsFunc(rest, func(s situation) bool { return all[s].occurred })
-		return tested && !doubled && !all[noFault].twoHolders
-	})
-	if always == nil && single == nil {
-		return condition + "no lock here has shown that it prevents them."
+	hadTwo := func(o outcome) bool { return o.twoHolders }
+	single, when := a.proven(rest, func(o outcome) bool { return o.occurred || hadTwo(o) }, hadTwo, locks.Exclusion, locks.WithinLease)
+	var sentences []string
+	if always != nil {
+		sentences = append(sentences, "every lock had two "+phrase.List(always)+", so the work must be safe to do twice, or be fenced.")
 	}
-	if always == nil {
-		return condition + tradeoff.Names(single) + " had only one holder in all tested situations."
-	}
-	sentence := condition + "every lock had two " + phrase.List(always) + ", so the work must be safe to do twice, or be fenced."
 	if single != nil {
-		sentence += " Apart from that, " + tradeoff.Names(single) + " never had two holders."
+		sentences = append(sentences, tradeoff.Names(single)+" never had two holders "+when+".")
 	}
-	return sentence
+	return condition + cmp.Or(strings.Join(sentences, " "), "no lock here both promises one holder and has shown it.")
+}
+
+// fastest returns the lock that was acquired in the shortest time among some, and that time. Both are "" if none has one.
+func (a lockAdvice) fastest(among []string) (name, took string) {
+	timed := slices.DeleteFunc(slices.Clone(a.Rows), func(r Row) bool {
+		return r.Cells[acquireColumn].figure == 0 || !slices.Contains(among, r.Name)
+	})
+	if len(timed) == 0 {
+		return "", ""
+	}
+	best := slices.MinFunc(timed, func(x, y Row) int { return cmp.Compare(x.Cells[acquireColumn].figure, y.Cells[acquireColumn].figure) })
+	return tradeoff.Names([]string{best.Name}), best.Cells[acquireColumn].Text
 }
 
 func (a lockAdvice) onSpeed() string {
 	const condition = "If speed matters: "
-	works := func(r Row) bool { return a.outcomes[r.Name][noFault].harmless() }
-	fastest, measured := a.best(acquireColumn, 1, works)
-	if !measured {
-		return condition + "repeat the runs on an idle machine, since these have no times."
+	name, took := a.fastest(a.recommended(func(r Row) bool { return a.outcomes[r.Name][noFault].harmless() }))
+	if name == "" {
+		return condition + "no working lock here has a verdict and times from an idle machine."
 	}
-	sentence := tradeoff.Names([]string{fastest.Name}) + " was the fastest to acquire, in " + fastest.Cells[acquireColumn].Text
-	keeping, found := a.best(acquireColumn, 1, a.keepsUpdates)
-	if found && keeping.Name != fastest.Name {
-		sentence += "; " + tradeoff.Names([]string{keeping.Name}) + " took " + keeping.Cells[acquireColumn].Text + " and lost no update"
+	sentence := name + " was the fastest to acquire, in " + took
+	keeping, _ := a.keepingUpdates()
+	if other, took := a.fastest(keeping); other != "" && other != name {
+		sentence += "; " + other + " took " + took + " and lost no update"
 	}
 	return condition + sentence + "."
 }

@@ -30,7 +30,7 @@ func (o outcome) harmless() bool { return !o.twoHolders && !o.lostUpdate }
 // lockRun is what one run shows about a lock.
 type lockRun struct {
 	outcomes [situations]outcome
-	isFenced bool
+	promise  locks.Promise
 	// overlap shows two holders. A fenced lock allows them, so they are not among the anomalies of its run.
 	overlap checker.Anomaly
 	losses  []loss
@@ -69,7 +69,7 @@ func (run *lockRun) blame(trials []trial, l *lockHistory, check rundir.Check) {
 	lease := l.longestLease()
 	var detail locks.Detail
 	_ = json.Unmarshal(check.Detail, &detail) // without it, the figures count against every fault
-	run.isFenced = detail.Promise == locks.FencedData
+	run.promise = detail.Promise
 	if len(detail.Overlaps) > 0 {
 		run.overlap = l.witnessOf(detail.Overlaps[0])
 	}

@@ -73,13 +73,13 @@ func lockTable(candidates []Candidate) *Table {
 	advice := lockAdvice{Table: t, outcomes: map[string][situations]outcome{}}
 	for _, c := range candidates {
 		said.addRest(c, locks.DoubleHold, locks.LostUpdate, locks.FenceRegression)
-		c = c.measured()
-		all := c.outcomes()
-		said.addAboutLock(c, all)
-		t.Rows, advice.outcomes[c.Name] = append(t.Rows, c.lockRow(all)), all
+		measured := c.measured()
+		all := measured.outcomes()
+		said.addAboutLock(measured, all)
+		t.Rows, advice.outcomes[c.Name] = append(t.Rows, measured.lockRow(all).judged(c)), all
 	}
 	t.Answer = []string{advice.onUpdates(), advice.onHolders(), t.onAvailability(availableColumn), advice.onSpeed()}
-	t.Notes = slices.Concat(t.lockNotes(candidates), said.notes())
+	t.Notes = slices.Concat(t.lockNotes(candidates), said.Notes(len(candidates)))
 	return t
 }
 
@@ -100,7 +100,7 @@ func (c Candidate) lockRow(all [situations]outcome) Row {
 }
 
 func (c Candidate) isFenced() bool {
-	return len(c.Runs) > 0 && !slices.ContainsFunc(c.Runs, func(r Run) bool { return !r.lock.isFenced })
+	return len(c.Runs) > 0 && !slices.ContainsFunc(c.Runs, func(r Run) bool { return r.lock.promise != locks.FencedData })
 }
 
 // keepsDataInside reports whether a built-in client has kept the guarded data in the lock service.
@@ -116,17 +116,17 @@ func (r *remarks) addAboutLock(c Candidate, all [situations]outcome) {
 	var repeating []string
 	for s := range situations {
 		if s >= lockColumns && !all[s].harmless() {
-			r.add(c.Name, "The runs also showed "+all[s].harm()+" "+lockColumn(s).when+".")
+			r.Add(c.Name, "The runs also showed "+all[s].harm()+" "+lockColumn(s).when+".")
 		}
 		if all[s].repeatsToken {
 			repeating = append(repeating, lockColumn(s).when)
 		}
 	}
 	if repeating != nil {
-		r.add(c.Name, "The fencing token did not survive: a new holder got an old number "+phrase.List(repeating)+".")
+		r.Add(c.Name, "The fencing token did not survive: a new holder got an old number "+phrase.List(repeating)+".")
 	}
 	if c.keepsDataInside() {
-		r.add(c.Name, "The guarded data were inside the lock service, where a write can fail together with its lock. "+
+		r.Add(c.Name, "The guarded data were inside the lock service, where a write can fail together with its lock. "+
 			"So a cell can look better than it would for your database. --opt data=outside tests that.")
 	}
 }
@@ -227,7 +227,7 @@ func (t *Table) lockNotes(candidates []Candidate) []string {
 		}
 	}
 	if anyRun(candidates, func(r Run) bool { return r.Overloaded() }) {
-		notes = append(notes, "The machine was overloaded in some runs. Their times do not count.")
+		notes = append(notes, tradeoff.OverloadNote)
 	}
 	return notes
 }

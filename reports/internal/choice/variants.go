@@ -1,12 +1,10 @@
 package choice
 
-import "slices"
+import (
+	"slices"
 
-// A Variant is what runs with other settings have shown in the situation of a cell.
-type Variant struct {
-	// Text begins with the name of the variant. Link is the address of the evidence.
-	Text, Link string
-}
+	"github.com/faultline-dev/faultline/reports/render"
+)
 
 // separateVariants lets each cell show the usual runs, and beside them what each variant has decided. The advice and the notes
 // stay those of all runs together. A variant can make the grade of a cell worse, but never better.
@@ -33,12 +31,12 @@ func (t *Table) separateVariants(candidates []Candidate, tableOf func([]Candidat
 }
 
 // beside returns what the cell says about the same cell of a variant.
-func (c Cell) beside(name string, other Cell) Variant {
+func (c Cell) beside(name string, other Cell) render.Cell {
 	text := name + ": " + other.String()
 	if other.Text == c.Text && other.Detail == c.Detail {
 		text = "also " + name
 	}
-	return Variant{Text: text, Link: other.Link}
+	return render.Cell{Text: text, Link: other.Link, Tone: "variant"}
 }
 
 // variants returns the names of the variants among the candidate's runs.

@@ -93,9 +93,9 @@ func TestACellHasAWitnessAlthoughItsRunIsValid(t *testing.T) {
 			cited = a
 			return "#witness"
 		}
-		page, err := New([]Candidate{{"row", []Run{r}}}).HTML()
-		if err != nil || !strings.Contains(string(page), `href="#witness"`) || cited.Name != name || len(cited.Ops) < 2 {
-			t.Errorf("%s: the witness is %+v; %v", name, cited, err)
+		page := New([]Candidate{{"row", []Run{r}}}).Page().HTML()
+		if !strings.Contains(string(page), `href="#witness"`) || cited.Name != name || len(cited.Ops) < 2 {
+			t.Errorf("%s: the witness is %+v", name, cited)
 		}
 	}
 }

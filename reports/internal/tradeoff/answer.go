@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
@@ -66,9 +67,31 @@ func (p *Picture) Answer() []string {
 		if t == staleReads {
 			item += ageSentence(cs)
 		}
+		if t == noHarm && p.hasReads() {
+			item += doubtSentences(cs)
+		}
 		all = append(all, item+availableSentence(cs))
 	}
 	return all
+}
+
+// doubtSentences names the configurations that have done no harm here, but on which nobody should rely for that.
+func doubtSentences(cs []*profile) (text string) {
+	var unpromised, refuted []string
+	for _, c := range cs {
+		if slices.ContainsFunc(c.Runs, func(r Run) bool { return r.Elsewhere }) {
+			refuted = append(refuted, c.Name)
+		} else if c.unpromised(consistency.Linearizable) {
+			unpromised = append(unpromised, c.Name)
+		}
+	}
+	if refuted != nil {
+		text += " But " + Names(refuted) + " had some in another workload."
+	}
+	if unpromised != nil {
+		text += " Current reads are not promised by " + Names(unpromised) + "."
+	}
+	return text
 }
 
 func ageSentence(cs []*profile) string {

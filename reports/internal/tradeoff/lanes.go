@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 // lanes are the timelines of all configurations, on one scale of time. A drawing is 100 wide and
@@ -120,17 +121,18 @@ func (c *profile) lane(side int, length time.Duration, peak [2]float64) lane {
 	l.Reads, l.Stale, l.Writes = paths[0].String(), paths[1].String(), paths[2].String()
 	for kind, name := range []string{"reads", "writes"} {
 		if n := c.available.serves[side][kind]; n.all > 0 {
-			class := map[bool]string{true: "up", false: "down"}[n.always()]
+			class := map[bool]render.Tone{true: "up", false: "down"}[n.always()]
 			l.Serves = append(l.Serves, Finding{Text: name + ": " + n.String(), Class: class})
 		}
 	}
+	share := func(n, all int, noun string) string {
+		return phrase.Thousands(min(n, all)) + " of " + phrase.Plural(all, noun)
+	}
 	if sum.stale > 0 {
-		link := r.staleWitness()
-		l.Found = append(l.Found, Finding{Text: phrase.Thousands(sum.stale) + " stale", Link: link, Class: "stale"})
+		l.Found = append(l.Found, Finding{Text: share(sum.stale, r.staleReads(), "stale read"), Link: r.staleWitness(), Class: "stale"})
 	}
 	if sum.lost > 0 {
-		link := r.lostWitness()
-		l.Found = append(l.Found, Finding{Text: phrase.Thousands(sum.lost) + " lost", Link: link, Class: "lost"})
+		l.Found = append(l.Found, Finding{Text: share(sum.lost, r.lostWrites(), "lost write"), Link: r.lostWitness(), Class: "lost"})
 	}
 	return l
 }

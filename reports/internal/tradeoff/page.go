@@ -4,9 +4,10 @@ import (
 	_ "embed" // the template and its style
 	"fmt"
 	"html/template"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 //go:embed assets/picture.html.tmpl
@@ -27,8 +28,8 @@ type member struct {
 	Text string
 }
 
-// HTML returns the summary and the drawings as sections of a page. They need no script.
-func (p *Picture) HTML() (template.HTML, error) {
+// HTML returns the summary, the limits of its runs and the drawings as sections of a page. They need no script.
+func (p *Picture) HTML(limits render.Document) (template.HTML, error) {
 	drawn := *p
 	drawn.configs = p.configs[:min(len(p.configs), maxDrawn)]
 	t, err := template.New("picture").Funcs(template.FuncMap{
@@ -39,12 +40,25 @@ func (p *Picture) HTML() (template.HTML, error) {
 	}
 	var b strings.Builder
 	err = t.Execute(&b, map[string]any{
-		"Summary": drawn.Summary(), "Lattice": drawn.lattice(), "Scatter": drawn.scatter(), "Lanes": drawn.lanes(),
+		"Summary": drawn.Summary().page().HTML(), "Limits": limits.HTML(),
+		"Lattice": drawn.lattice(), "Scatter": drawn.scatter(), "Lanes": drawn.lanes(),
 		"ByClient": p.byClient, "Scope": "for each " + p.scope(), "Left": len(p.configs) - len(drawn.configs),
 		"Differing": drawn.differing(),
 	})
-	joined := regexp.MustCompile(`(\d) (s|ms|%)([ ,<])`).ReplaceAllString(b.String(), "$1\u00a0$2$3") // no line ends before a unit
-	return template.HTML(joined), err                                                                 //nolint:gosec // the template has escaped it
+	return template.HTML(render.JoinUnits(b.String())), err //nolint:gosec // the template has escaped it
+}
+
+// page returns the summary with the links to its evidence. Each name has its colour in the drawings.
+func (s Summary) page() render.Document {
+	t := render.Table{Head: append([]string{"configuration"}, s.Header...), Class: "summary"}
+	for _, r := range s.Rows {
+		row := []render.Cell{{Text: r.Name, Link: r.Link, Heading: true, Tone: render.Tone(fmt.Sprint("c", r.Color))}}
+		for _, f := range r.Cells {
+			row = append(row, render.Cell{Text: f.Text, Link: f.Link, Tone: f.Class, Notes: render.Cells(f.Detail)})
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return render.Document{t, Paragraphs(s.Notes)}
 }
 
 // differing returns the configurations whose strongest models by connection are not those by client.

@@ -14,8 +14,7 @@ func TestAnOutageThatNoClientHasMeasuredIsNotZero(t *testing.T) {
 	for atMost, want := range map[time.Duration]string{100 * time.Millisecond: "0 s", 3 * time.Second: "at most 3 s"} {
 		r := cutOffRun(t)
 		r.Outages = &outages.Report{AtMost: atMost}
-		row := New([]Config{{"a", []Run{r}}}).Table()[1]
-		if got := row[len(row)-2]; got != want {
+		if got := New([]Config{{"a", []Run{r}}}).configs[0].outageText(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

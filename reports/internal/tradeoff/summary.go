@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
@@ -24,6 +25,9 @@ const (
 	perConnectionMark = "†"
 	inferredMark      = "‡"
 )
+
+// OverloadNote explains a table for which the machine was overloaded in some run.
+const OverloadNote = "Times and available sides leave out the runs on an overloaded machine."
 
 // The columns of the summary.
 const (
@@ -55,8 +59,9 @@ type Row struct {
 // A Finding is a short statement about a configuration.
 type Finding struct {
 	Text string
-	// Detail adds to Text where there is room. Link is the address of the evidence, and Class a CSS class.
-	Detail, Link, Class string
+	// Detail adds to Text where there is room. Link is the address of the evidence.
+	Detail, Link string
+	Class        render.Tone
 }
 
 // Summary returns what each configuration promises, and what its runs have shown. Workloads without consistency
@@ -199,24 +204,30 @@ func (c *profile) lostFinding() Finding {
 	return Finding{Text: phrase.Thousands(c.lost), Link: r.lostWitness(), Class: "lost"}
 }
 
-// anomalyFinding names the worst kind of anomaly in the runs.
-func (c *profile) anomalyFinding() Finding {
+// WorstDamage returns each count of damage from the run that had the most.
+func WorstDamage(runs []Run) map[string]int {
 	counts := map[string]int{}
-	for _, r := range c.Runs {
-		for name, n := range r.AnomalyCounts() {
+	for _, r := range runs {
+		for name, n := range r.DamageCounts() {
 			counts[name] = max(counts[name], n)
 		}
 	}
+	return counts
+}
+
+// anomalyFinding names the worst kind of anomaly in the runs.
+func (c *profile) anomalyFinding() Finding {
+	counts := WorstDamage(c.Runs)
 	if c.clean.Verdict != checker.Invalid || len(counts) == 0 {
 		return Finding{Text: absence(c.clean), Link: c.worst.Page}
 	}
 	worst := slices.MinFunc(slices.Collect(maps.Keys(counts)), anomaly.Compare)
-	r := slices.MaxFunc(c.Runs, func(a, b Run) int { return a.Totals[worst].Count - b.Totals[worst].Count })
+	r := slices.MaxFunc(c.Runs, func(a, b Run) int { return a.DamageCounts()[worst] - b.DamageCounts()[worst] })
 	text := checker.Short(worst) + " × " + phrase.Thousands(counts[worst])
 	if len(counts) > 1 {
 		text += ", and " + phrase.Plural(len(counts)-1, "other kind")
 	}
-	return Finding{Text: text, Link: r.Witness("", worst), Class: "lost"}
+	return Finding{Text: text, Link: r.DamageWitness(worst), Class: "lost"}
 }
 
 // because returns a sentence that says why something was not tested. It returns "" for an overloaded machine,
@@ -277,38 +288,50 @@ func (c *profile) unreadRemark() string {
 	return fmt.Sprintf("The cells about partitions come from the histories of %d of the %d runs.", read, c.performed)
 }
 
-// notes returns Summary.Notes. Configurations with the same remark share a note.
+// notes returns Summary.Notes.
 func (p *Picture) notes() []string {
-	notes := p.footnotes()
-	var remarks []string
-	about := map[string][]*profile{}
-	for _, c := range p.configs {
-		for _, remark := range p.remarks(c) {
-			if about[remark] == nil {
-				remarks = append(remarks, remark)
-			}
-			about[remark] = append(about[remark], c)
-		}
-	}
-	for _, remark := range remarks {
-		if len(about[remark]) < len(p.configs) {
-			remark = names(about[remark]) + ": " + remark
-		}
-		notes = append(notes, remark)
-	}
+	var said Remarks
 	var runs []Run
 	for _, c := range p.configs {
+		for _, remark := range p.remarks(c) {
+			said.Add(c.Name, remark)
+		}
 		runs = append(runs, c.Runs...)
 	}
-	if releases := Releases(runs); releases != "" {
-		notes = append(notes, releases)
+	return slices.Concat(p.footnotes(), said.Notes(len(p.configs)), Releases(runs))
+}
+
+// Remarks collects sentences about the rows of a table.
+type Remarks struct {
+	sentences []string
+	about     map[string][]string
+}
+
+// Add adds a sentence about the row with the given name.
+func (r *Remarks) Add(name, sentence string) {
+	if r.about == nil {
+		r.about = map[string][]string{}
+	}
+	if r.about[sentence] == nil {
+		r.sentences = append(r.sentences, sentence)
+	}
+	r.about[sentence] = append(r.about[sentence], name)
+}
+
+// Notes returns each sentence once. It begins with the names of its rows, unless it is about all rows.
+func (r *Remarks) Notes(rows int) (notes []string) {
+	for _, sentence := range r.sentences {
+		if len(r.about[sentence]) < rows {
+			sentence = Names(r.about[sentence]) + ": " + sentence
+		}
+		notes = append(notes, sentence)
 	}
 	return notes
 }
 
-// Releases returns a sentence that names the systems of some runs with their versions. It returns "" if they have
+// Releases returns a note that names the systems of some runs with their versions. It returns nil if they have
 // none, like the bundled stores.
-func Releases(runs []Run) string {
+func Releases(runs []Run) []string {
 	all := map[string]bool{}
 	for _, r := range runs {
 		for version := range strings.SplitSeq(r.Version, ",") {
@@ -322,9 +345,9 @@ func Releases(runs []Run) string {
 		}
 	}
 	if len(all) == 0 {
-		return ""
+		return nil
 	}
-	return "Tested with " + phrase.List(slices.Sorted(maps.Keys(all))) + "."
+	return []string{"Tested with " + phrase.List(slices.Sorted(maps.Keys(all))) + "."}
 }
 
 // footnotes explains the marks that the summary uses.
@@ -339,6 +362,9 @@ func (p *Picture) footnotes() (notes []string) {
 	if p.hasSeveralRuns() {
 		notes = append(notes, "Each count is that of the one run that had the most.")
 	}
+	if slices.ContainsFunc(p.configs, func(c *profile) bool { return len(c.calm) < c.performed }) {
+		notes = append(notes, OverloadNote)
+	}
 	if unpromised {
 		notes = append(notes, unpromisedMark+" No run violated this model, but the system does not promise it.")
 	}
@@ -352,34 +378,27 @@ func (p *Picture) footnotes() (notes []string) {
 	return notes
 }
 
-// Warning says how many runs the machine's load has spoiled, or "" if none.
-func (p *Picture) Warning() string {
-	all, overloaded := 0, 0
-	for _, c := range p.configs {
-		all, overloaded = all+c.performed, overloaded+c.overloaded
+// Document returns the summary with its notes. The heading names the first column. Text has no room for the details
+// of the cells, and for the outages and latencies.
+func (p *Picture) Document(heading string) render.Document {
+	s := p.Summary()
+	narrow := render.Table{Head: append([]string{heading}, s.Header...)}
+	wide := render.Table{Head: slices.Concat(narrow.Head, []string{"longest outage", p.latencyName()})}
+	for i, c := range p.configs {
+		brief, whole := []string{c.Name}, []string{c.Name}
+		for _, cell := range s.Rows[i].Cells {
+			brief, whole = append(brief, cell.Text), append(whole, strings.TrimSuffix(cell.Text+", "+cell.Detail, ", "))
+		}
+		narrow.Rows = append(narrow.Rows, render.Cells(brief...))
+		wide.Rows = append(wide.Rows, render.Cells(append(whole, c.outageText(), c.latency.String())...))
 	}
-	if overloaded == 0 {
-		return ""
-	}
-	text := fmt.Sprintf("The machine was overloaded in %d of %s. The latencies and outages of such a run do not count.",
-		overloaded, phrase.Plural(all, "run"))
-	if slices.ContainsFunc(p.configs, func(c *profile) bool { return len(c.calm) == 0 }) {
-		text += " To test the rest, repeat the runs on an idle machine."
-	}
-	return text
+	return render.Document{render.Wide{Block: wide, Narrow: narrow}, render.Gap{}, Paragraphs(s.Notes), render.Gap{}}
 }
 
-// Table returns the summary with its details, and with the outages and latencies. Its first row is the header.
-func (p *Picture) Table() [][]string {
-	s := p.Summary()
-	times := []string{"longest outage", p.latencyName()}
-	rows := [][]string{slices.Concat([]string{"configuration"}, s.Header, times)}
-	for i, c := range p.configs {
-		row := []string{c.Name}
-		for _, cell := range s.Rows[i].Cells {
-			row = append(row, strings.TrimSuffix(cell.Text+", "+cell.Detail, ", "))
-		}
-		rows = append(rows, append(row, c.outageText(), c.latency.String()))
+// Paragraphs returns a paragraph for each note.
+func Paragraphs(notes []string) (d render.Document) {
+	for _, note := range notes {
+		d = append(d, render.Paragraph(note))
 	}
-	return rows
+	return d
 }

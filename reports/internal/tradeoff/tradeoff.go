@@ -13,6 +13,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
+	"github.com/faultline-dev/faultline/checker/reads"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
@@ -26,6 +27,8 @@ type Config struct {
 // Run is one run of a configuration.
 type Run struct {
 	rundir.Results
+	// Elsewhere is set if the same configuration had stale reads or lost writes in another workload.
+	Elsewhere bool
 	// Page is the address of the run's report; "" for none.
 	Page string
 	// Timeline is nil if the history was not read.
@@ -63,19 +66,11 @@ func (r Run) Staleness() (d time.Duration, measured bool) {
 	return time.Duration(min(max(ms, 0), 1e12) * float64(time.Millisecond)), ok
 }
 
-func (r Run) staleReads() int {
-	n, _ := verdict.StaleReads(&r.Results)
-	return n
-}
+func (r Run) staleReads() int { return r.DamageCounts()[reads.Stale] }
 
-// lostWrites returns a lower bound for the number of acknowledged writes that were lost.
-func (r Run) lostWrites() int {
-	if n := r.losses().Count; n > 0 {
-		return n
-	}
-	// Workloads without levels have only their anomalies. Several reads may show one lost write.
-	return cmp.Or(r.Totals["lost"].Count, min(1, r.Totals["lost-write"].Count))
-}
+// lostWrites returns a lower bound for the number of acknowledged writes that were lost. The history of an older run
+// can prove losses that its results lack.
+func (r Run) lostWrites() int { return cmp.Or(r.DamageCounts()[reads.Lost], r.losses().Count) }
 
 func (r Run) losses() consistency.Losses {
 	if r.Timeline != nil && len(r.Timeline.partitions) > 0 {
@@ -104,8 +99,8 @@ type profile struct {
 	outage, latency, staleness spread
 	possibleOutage             time.Duration // the longest one that the runs do not rule out
 
-	// performed and overloaded count the runs. One that was repeated because of the machine's load counts once.
-	performed, overloaded int
+	// performed counts the runs. One that was repeated because of the machine's load counts once.
+	performed int
 
 	// Anomalies come from all runs. Each figure is that of the worst one.
 	stale, lost int
@@ -149,7 +144,7 @@ func profileOf(config Config) *profile {
 	c := &profile{Config: config, available: availabilityOf(config.Runs)}
 	for _, r := range c.Runs {
 		results := r.Results
-		if r.lostWrites() > 0 { // the history of an older run can prove losses that its results lack
+		if r.lostWrites() > 0 {
 			results.Totals = maps.Clone(r.Count())
 			results.Totals["lost-write"] = checker.Total{Count: r.lostWrites()}
 		}
@@ -165,7 +160,6 @@ func profileOf(config Config) *profile {
 			c.performed++
 		}
 	}
-	c.overloaded = c.performed - len(c.calm)
 	c.byClient = verdict.StandingOf(c.results, checker.PerClient)
 	c.byConnection = verdict.StandingOf(c.results, checker.PerConnection)
 	c.kept, c.clean = verdict.PromiseClaim(c.results), verdict.NoAnomalyClaim(c.results)

@@ -144,6 +144,19 @@ func TestAnswer(t *testing.T) {
 	}
 }
 
+func TestTheAnswerWarnsOfWhatTheseRunsDoNotShow(t *testing.T) {
+	t.Parallel()
+	strict := cutOffRun(t, refused(67, "read"), refused(68, "write"))
+	refuted, unpromised := strict, strict
+	refuted.Elsewhere = true
+	unpromised.Consistency = promising(t, "sequential:connection", "linearizable").Consistency
+	unpromised.Consistency.Lost.Verdict = checker.Valid
+	got := strings.Join(New([]Config{{"A", []Run{refuted}}, {"B", []Run{unpromised}}}).Answer(), " ")
+	if !strings.Contains(got, "But A had some in another workload. Current reads are not promised by B.") {
+		t.Error(got)
+	}
+}
+
 func TestAvailableSide(t *testing.T) {
 	t.Parallel()
 	strict, stale := cutOffRun(t, refused(67, "read"), refused(68, "write")), cutOffRun(t, saw(70, "n1", 1))
@@ -189,8 +202,8 @@ func TestOverloadedRunsAreNotDrawn(t *testing.T) {
 	if len(points) != 1 || len(points[0].Runs) != 1 || points[0].Latency != "10 ms" || len(rows) != 1 {
 		t.Errorf("drawn are %+v and %d timelines", points, len(rows))
 	}
-	if p.configs[0].stale != 2 || !strings.Contains(p.Warning(), "overloaded in 2 of 3 runs") {
-		t.Errorf("%d stale reads count; the warning is %q", p.configs[0].stale, p.Warning())
+	if p.configs[0].stale != 2 || !slices.Contains(p.notes(), OverloadNote) {
+		t.Errorf("%d stale reads count; the notes are %q", p.configs[0].stale, p.notes())
 	}
 }
 
@@ -351,7 +364,7 @@ func TestReleasesNameEachPartOfASystemOnce(t *testing.T) {
 		{Results: rundir.Results{System: "redis", Version: "8.8.0"}},
 		{Results: rundir.Results{System: "redis+etcd", Version: "redis=8.8.0"}},
 	}
-	if got := Releases(runs); got != "Tested with redis 8.8.0." {
+	if got := Releases(runs); !slices.Equal(got, []string{"Tested with redis 8.8.0."}) {
 		t.Errorf("got %q", got)
 	}
 }

@@ -50,6 +50,17 @@ func (r Run) ModelWitness(model string) string {
 	return r.Witness("ladder")
 }
 
+// DamageWitness returns the address of the evidence for a kind of damage, also if the run's level allows it.
+func (r Run) DamageWitness(name string) string {
+	switch name {
+	case reads.Stale:
+		return r.staleWitness()
+	case reads.Lost:
+		return r.lostWitness()
+	}
+	return r.Witness("anomalies", name)
+}
+
 // staleWitness returns the address of the evidence that the run had stale reads.
 func (r Run) staleWitness() string {
 	if r.Has(reads.Stale) {
