@@ -207,7 +207,7 @@ func TestARowPassesOnlyIfSomeRunHasKeptItsPromise(t *testing.T) {
 		"UNKNOWN, UNKNOWN, NOT RUN":        undecided,
 	} {
 		m := Sum(s, []Outcome{{State: stateOf(s.Cases[0].Expect, r, nil), Results: r}})
-		if got := strings.Join(rowsOf(m), ", "); got != want || m.Conclusion().ExitCode != 0 {
+		if got := strings.Join(rowsOf(m), ", "); got != want || (m.Conclusion().ExitCode == 0) != (r.Verdict != checker.Unknown) {
 			t.Errorf("got the rows %q and %+v; want %q", got, m.Conclusion(), want)
 		}
 	}
