@@ -86,36 +86,35 @@ func consequencesOf(r rundir.Results, lead rundir.Anomaly) (all []consequence) {
 	slices.SortStableFunc(examples, func(a, b rundir.Anomaly) int { return cmp.Compare(a.Time, b.Time) })
 	var listed []string
 	for _, a := range examples {
-		isLeadsKind := a.Name == lead.Name && (a.Workload == lead.Workload || len(a.Ops) == 0)
-		if isLeadsKind || slices.Contains(listed, a.Name) {
+		isLeadsKind := a.Called == lead.Called && (a.Workload == lead.Workload || len(a.Ops) == 0)
+		if isLeadsKind || slices.Contains(listed, a.Called) {
 			continue
 		}
-		listed = append(listed, a.Name)
+		listed = append(listed, a.Called)
 		all = append(all, consequence{plain.Clean(consequenceSummary(r, a, lead)), plain.Clean(upper(a.Explain))})
 	}
 	return all
 }
 
-// consequenceSummary counts the anomalies with the name of their first example: "8 version conflicts in cache and
-// set, from 5.4 s on".
-func consequenceSummary(r rundir.Results, first, lead rundir.Anomaly) string {
-	text := "a " + anomaly.Of(first.Name).One // each workload has counted the same event of the servers
-	if len(first.Ops) > 0 {
-		count := 0
-		var workloads []string
-		for _, w := range r.Workloads {
-			n := w.Totals[first.Name].Count
-			if n > 0 && (first.Name != lead.Name || w.Workload != lead.Workload) {
-				count, workloads = count+n, append(workloads, w.Workload)
-			}
+// consequenceSummary counts the damage of the same kind as an example: "8 version conflicts in cache and set, first at 5.4 s".
+func consequenceSummary(r rundir.Results, example, lead rundir.Anomaly) string {
+	var all rundir.Damage
+	var workloads []string
+	for _, w := range listedWorkloads(r) {
+		own := summaryOf(r, w.Workload)
+		if d := own.Violations()[example.Called]; d.Count > 0 && (example.Called != lead.Called || w.Workload != lead.Workload) {
+			all, workloads = all.Plus(d), append(workloads, w.Workload)
 		}
-		text = counted(first.Name, count) + " in " + phrase.List(workloads)
 	}
-	if first.Time > 0 {
-		text += ", first at " + phrase.Seconds(first.Time)
+	text := counted(example.Called, all.Count) + " in " + phrase.List(workloads)
+	if len(example.Ops) == 0 { // each workload has counted the same events of the servers
+		text = counted(example.Called, r.Violations()[example.Called].Count)
 	}
-	if first.Class != lead.Class && first.Class != "" {
-		text += fmt.Sprintf(" (%s)", verdict.ClassNoun(first.Class, r.Client != ""))
+	if all.First > 0 {
+		text += ", first at " + phrase.Seconds(all.First)
+	}
+	if example.Class != lead.Class && example.Class != "" {
+		text += fmt.Sprintf(" (%s)", verdict.ClassNoun(example.Class, r.Client != ""))
 	}
 	return text
 }

@@ -33,7 +33,7 @@ func keptWords(r rundir.Results) (kept, doubt string) {
 	switch claim := verdict.ModelClaim([]rundir.Results{r}, consistency.Linearizable, checker.PerConnection); {
 	case linear && claim.Why != "":
 		doubt = "The run could have missed a violation of linearizability, because " + checker.Short(claim.Why) + "."
-		if len(r.Faults) == 0 && !r.Overloaded() {
+		if len(r.Faults) == 0 && !r.Overloaded() && r.Nodes != 1 {
 			return "", doubt + " Add faults, for example with --nemesis partition."
 		}
 		return "", doubt + " Repeat it before you rely on it."
@@ -65,7 +65,7 @@ func nextStep(r rundir.Results, found experiments.Summary) string {
 		return ""
 	}
 	a := verdict.LeadAnomaly(r)
-	if advice := cacheAsideAdvice(r, a); advice != "" && r.Bug == "" {
+	if advice := cacheAsideAdvice(r, a); advice != "" && r.Bug == "" && a.Cause != guarantee.Failover && a.Cause != guarantee.Crash {
 		return advice
 	}
 	if found.Advice != "" && a.Class != anomaly.KnownBug && r.Bug == "" {
@@ -76,6 +76,9 @@ func nextStep(r rundir.Results, found experiments.Summary) string {
 		return afterDocumented(r, a)
 	case anomaly.KnownBug:
 		if fixed := checker.Short(r.ExplanationOf(a).Fixed); fixed != "" {
+			if r.Image != "" || r.Binary != "" || r.On == "existing" { // --version has no effect on the user's own servers
+				return "Upgrade to " + fixed + ", and repeat the run with that release."
+			}
 			return "Upgrade to " + fixed + ". To test that release, use `--version " + fixed + "`."
 		}
 		return afterUnfixed(r, a)
@@ -90,19 +93,19 @@ func nextStep(r rundir.Results, found experiments.Summary) string {
 	case verdict.DependsOnError(r):
 		return "Look the error up in the store's documentation. If it can leave the outcome open, declare it and run again."
 	case a.Name == outages.Name && r.Bug == "":
-		return join("Read in the logs of the majority why it elected no leader.", causes)
+		return join("Read in the logs of the majority why it took no writes.", causes)
 	case r.Bug != "":
 		return join("Omit `--bug` to test the store without the planted bug.", causes)
 	case r.Client != "" && traits.OfWorkload(r.Workload).Scenarios:
-		return join("`faultline hunt --client` looks for the request at which your program fails.", causes)
+		return join("`faultline hunt`, with the same `--system` and `--client`, looks for the request at which your program fails.", causes)
 	case r.Client == "" && traits.OfWorkload(r.Workload).ProgramJudges: // only the Go test has the model
 		return join("Fix the bug, or the model if it promises too much.", causes)
 	case found.Command != "":
 		return join("Fix the bug or report it. To find the commit that has caused it, give the smallest command to `git bisect run`.", causes)
 	case len(found.Sentences) > 0:
-		return join("Fix the bug or report it. With a longer `--limit`, `faultline shrink` may find out what it needs.", causes)
+		return join("Fix the bug or report it. With a longer `--limit`, `faultline shrink RUN` may find out what it needs.", causes)
 	}
-	return join("Fix the bug or report it; `faultline shrink` finds out what it needs.", causes)
+	return join("Fix the bug or report it. `faultline shrink RUN`, with the folder of this run, finds out what it needs.", causes)
 }
 
 // towardsVerdict returns the next step if the rate has kept a run from testing enough, or "".
@@ -132,12 +135,19 @@ func afterDocumented(r rundir.Results, a rundir.Anomaly) string {
 	case r.Client != "" && fix != "":
 		return "To avoid this, " + fix + "."
 	case a.Form == locks.LateWrite:
-		return "To protect the data, let it check a fencing token; `--opt data=fenced` tests that. " +
-			"To test only what the lock promises, use `--level promised`."
+		return join(fencingAdvice(r), "To test only what the lock promises, use `--level promised`.")
 	case a.Cause == guarantee.LeaseEnd:
-		return "To protect the data, let it check a fencing token. `faultline list systems` shows the lock recipes."
+		return fencingAdvice(r)
 	}
 	return "If you cannot accept this, test other settings. `faultline list systems` shows them."
+}
+
+// fencingAdvice names the option for fencing tokens only if the run's lock has them.
+func fencingAdvice(r rundir.Results) string {
+	if recipe := r.Settings["recipe"]; r.Client != "" || slices.Contains([]string{"", "redlock", "naive"}, recipe) {
+		return "To protect the data, use a lock with a fencing token, and let the data check that token."
+	}
+	return "To protect the data, let it check a fencing token; `--opt data=fenced` tests that."
 }
 
 // join joins two sentences, each of which may be "".

@@ -194,7 +194,7 @@ func TestNextStep(t *testing.T) {
 		},
 		"we know of no issue":       func(r *rundir.Results) { r.Anomalies[0].Class = anomaly.KnownBug },
 		"list anomalies stale-read": func(r *rundir.Results) { r.Anomalies[0].Class = anomaly.Bug },
-		"hunt --client": func(r *rundir.Results) {
+		"`faultline hunt`, with the same `--system` and `--client`": func(r *rundir.Results) {
 			r.Client, r.Workload, r.Anomalies[0].Class = "./lock", "lock", anomaly.Bug
 		},
 		"finds out what it needs": func(r *rundir.Results) { // a hunt has no scenarios for the requests of a bank

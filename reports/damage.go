@@ -1,29 +1,31 @@
 package reports
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/anomaly"
-	"github.com/faultline-dev/faultline/checker/caches"
-	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/checker/health/diverged"
 	"github.com/faultline-dev/faultline/checker/reads"
-	"github.com/faultline-dev/faultline/checker/sets"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/rundir"
-	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
-// Damage counts what went wrong in some runs of one workload each: "200 lost writes and 31 stale reads". It includes
-// what the level of a run allows, so even a valid run can have some. It returns "" if nothing went wrong.
+// Damage counts what went wrong in some runs: "200 lost writes and 31 stale reads". It includes what the level of a run
+// with one workload allows, so even a valid run can have some. It returns "" if nothing went wrong.
 func Damage(runs ...rundir.Results) string {
-	counts := damageCounts(runs)
-	var words []string
-	for _, name := range DamageNames(runs...) {
-		words = append(words, counted(name, counts[name]))
+	text := damageWords(damageCounts(runs))
+	repeats, most := map[string]int{}, 0
+	for _, r := range runs { // the workloads of one run are not several runs
+		repeats[r.Workload]++
+		most = max(most, repeats[r.Workload])
 	}
-	return phrase.List(words)
+	if text != "" && most > 1 {
+		text += fmt.Sprintf(" (sum of %d runs)", most)
+	}
+	return text
 }
 
 // DamageNames returns the anomalies that Damage counts, beginning with the worst one.
@@ -34,36 +36,44 @@ func DamageNames(runs ...rundir.Results) []string {
 func damageCounts(runs []rundir.Results) map[string]int {
 	counts := map[string]int{}
 	for _, r := range runs {
-		for name, n := range damageOf(r) {
-			if n > 0 {
-				counts[name] += n
-			}
+		for name, n := range r.DamageCounts() {
+			counts[name] += n
 		}
 	}
 	return counts
 }
 
-// damageOf counts the damage of a run by the names of anomalies. Workloads have their own names for the reads that miss a
-// lost write, and many reads can miss the same one. So it counts those writes instead.
-func damageOf(r rundir.Results) map[string]int {
-	counts := r.AnomalyCounts()
-	counts[reads.Stale], _ = verdict.StaleReads(&r)
-	for _, c := range r.Checks {
-		counts[locks.LostUpdate] = max(counts[locks.LostUpdate], int(c.Figures["lost_updates"]))
+func damageWords(counts map[string]int) string {
+	var words []string
+	for _, name := range slices.SortedFunc(maps.Keys(counts), anomaly.Compare) {
+		words = append(words, counted(name, counts[name]))
 	}
-	c := r.Consistency
-	if c == nil {
-		return counts
+	return phrase.List(words)
+}
+
+// anomalyWords counts the damage that makes a run invalid, beginning with the most serious kind: "2 lost writes and
+// 2,986 stale reads". A single kind also has its keys: "2 lost writes on 1 of 10 keys".
+func anomalyWords(r rundir.Results) string {
+	counts := map[string]int{}
+	for name, d := range r.Violations() {
+		counts[name] = d.Count
 	}
-	misses := counts[caches.EarlyEviction] + counts[caches.Resurrected]
-	hasKeptAll := c.Promised != nil && c.Promised.Durable && c.Promised.Until == "" && c.Held.Verdict == checker.Valid
+	text, totals := damageWords(counts), r.Count()
+	switch back := r.CameBack(); {
+	case text == "":
+		return "an anomaly"
+	case back > 0 && counts[reads.Lost] > 0 && counts["resurrected"] == 0:
+		return fmt.Sprintf("%s; %s of the lost writes had removed data, which came back", text, phrase.Thousands(back))
+	}
+	var only checker.Total
+	if len(totals) == 1 && counts[diverged.Diverged] == 0 { // its count is already one of keys
+		only = slices.Collect(maps.Values(totals))[0]
+	}
 	switch {
-	case c.Lost.Count > 0:
-		counts[reads.Lost] = max(c.Lost.Count, counts[reads.Lost], counts[sets.Lost])
-		counts[sets.Lost], counts[caches.EarlyEviction], counts[caches.Resurrected] = 0, 0, 0
-	case hasKeptAll: // so the nodes that missed a write only lagged
-		counts[reads.Stale] += misses
-		counts[caches.EarlyEviction], counts[caches.Resurrected] = 0, 0
+	case only.Keys == 0, only.Count == 1, only.Count != r.Found(), r.Ops.Keys == 1:
+		return text
+	case r.Ops.Keys >= only.Keys:
+		return fmt.Sprintf("%s on %s of %s", text, phrase.Thousands(only.Keys), phrase.Plural(r.Ops.Keys, "key"))
 	}
-	return counts
+	return text + " on " + phrase.Plural(only.Keys, "key")
 }

@@ -325,7 +325,7 @@ func (p *plan) place(t time.Duration) float64 {
 }
 
 func (p *plan) drawBands(d *drawing, faults []rundir.Fault, colors map[string]int, height float64) {
-	acting := activeDuring(faults, p.w.from, p.w.to)
+	acting := p.w.activeFaults(faults)
 	for _, f := range acting[:min(len(acting), maxBands)] {
 		x, end := p.place(f.Start), p.right
 		if f.End > 0 {

@@ -96,8 +96,10 @@ func failureAdvice(r rundir.Results, found experiments.Summary) string {
 	case cutsOnlyUnusedLinks(r):
 		return "This run proves nothing, because the servers did not use the links that it cut. Independent servers, " +
 			"such as those of Redlock, never talk to each other. For them, use --nemesis partition:clients,kill,pause."
+	case r.Overloaded():
+		return "This run proves nothing. The machine was busy, so repeat the run on an idle one."
 	}
-	return "This run proves nothing. If the machine was busy, repeat the run on an idle one."
+	return join("This run proves nothing.", nextStep(r, found))
 }
 
 // cutsOnlyUnusedLinks reports whether a run has partitions between its nodes, none of which has dropped a packet.

@@ -43,6 +43,8 @@ func readableFigure(name string, v float64) fact {
 		return fact{"succeeded", figure(name, v).Value}
 	case "keys_invalid":
 		return fact{"keys with anomalies", figure(name, v).Value}
+	case "early_evictions": // several gets can miss one entry
+		return fact{"gets that missed an entry", figure(name, v).Value}
 	case "lost_percent":
 		return fact{"lost, as a share of the adds", figure(name, v).Value}
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/faultline-dev/faultline/checker/health/diverged"
 	"github.com/faultline-dev/faultline/checker/health/recovery"
 	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/checker/reads"
+	"github.com/faultline-dev/faultline/checker/sets"
 	facts "github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
@@ -100,62 +102,64 @@ func damage(r rundir.Results) string {
 		return "showed an anomaly"
 	}
 	a := verdict.LeadAnomaly(r)
-	alike := slices.DeleteFunc(slices.Clone(r.Anomalies), func(other rundir.Anomaly) bool {
-		return other.Name != a.Name || other.Class != a.Class
-	})
-	text := anomaly.Damage(a.Name)
+	kind := r.DamageName(a)
+	text, all := anomaly.Damage(kind), r.Violations()[kind]
 	switch {
 	case cacheAsideDamage(r, a) != "":
 		return cacheAsideDamage(r, a)
-	case a.Name == "lost" || a.Name == "lost-write":
-		return lossWords(r, a, alike)
+	case a.Name == sets.Resurrected && kind == reads.Lost:
+		return anomaly.Damage(a.Name)
+	case kind == reads.Lost:
+		return lossWords(r, a, all)
 	case a.Name == recovery.Anomaly && a.Checker == faults.ObservedName: // only rounds observe this, while links are cut
 		return "stopped serving although a majority of its nodes could reach each other"
-	case a.Name == diverged.Diverged && a.Node != "":
-		return "left " + shortName(a.Node) + " with other data than the other nodes"
+	case a.Name == diverged.Diverged && onlyNode(all.Nodes) != "":
+		return "left " + onlyNode(all.Nodes) + " with other data than the other nodes"
 	case (a.Name == locks.DoubleHold || a.Name == locks.LostUpdate) && a.Key != "":
 		return strings.Replace(text, "a lock", "the lock "+shortName(a.Key), 1)
-	case anomaly.Symptom(a.Name) == anomaly.Symptom("stale-read"): // only some nodes lag
-		return text + onNodes(r, alike)
+	case anomaly.Symptom(kind) == anomaly.Symptom(reads.Stale): // only some nodes lag
+		return text + onNodes(r, all)
 	}
 	return text
 }
 
 // lossWords names the node that lacks a write if the others have it, and otherwise the node that had acknowledged it.
-func lossWords(r rundir.Results, a rundir.Anomaly, alike []rundir.Anomaly) string {
-	acknowledged := slices.DeleteFunc(slices.Clone(alike), func(other rundir.Anomaly) bool { return !other.Acknowledged })
-	one := r.Count()[a.Name].Count <= 1
+func lossWords(r rundir.Results, a rundir.Anomaly, lost rundir.Damage) string {
 	writes, known := "writes", "acknowledged writes"
-	if one || len(acknowledged) == 1 {
+	if lost.Count <= 1 || slices.Equal(slices.Collect(maps.Values(lost.Writers)), []int{1}) {
 		writes, known = "a write", "an acknowledged write"
 	}
 	if !a.Acknowledged {
 		known = writes
 	}
-	differs := func(d rundir.Anomaly) bool { return d.Name == diverged.Diverged && d.Node == a.Node }
-	otherWriter := func(other rundir.Anomaly) bool { return other.Writer != a.Writer }
+	lacking, writer := onlyNode(lost.Nodes), onlyNode(lost.Writers)
+	differs := func(d rundir.Anomaly) bool { return d.Name == diverged.Diverged && d.Node == lacking }
 	switch {
-	case a.Node != "" && slices.ContainsFunc(r.Anomalies, differs):
-		return "lost " + known + " on " + shortName(a.Node)
-	case a.Writer != "" && r.Nodes > 1 && !slices.ContainsFunc(acknowledged, otherWriter):
-		return "lost " + writes + " that " + shortName(a.Writer) + " had acknowledged"
+	case lacking != "" && slices.ContainsFunc(r.Anomalies, differs):
+		return "lost " + known + " on " + lacking
+	case writer != "" && r.Nodes > 1:
+		return "lost " + writes + " that " + writer + " had acknowledged"
 	}
 	return "lost " + known
 }
 
-// onNodes returns " on n1 and n3" if only a few of the nodes have given the wrong answers, and otherwise "".
-func onNodes(r rundir.Results, anomalies []rundir.Anomaly) string {
-	var nodes []string
-	for _, a := range anomalies {
-		if a.Node != "" {
-			nodes = append(nodes, shortName(a.Node))
-		}
+// onlyNode returns the node of some counts by node, or "" if they have several or an unknown one.
+func onlyNode(counts map[string]int) string {
+	if len(counts) != 1 {
+		return ""
 	}
-	slices.Sort(nodes)
-	nodes = slices.Compact(nodes)
+	return shortName(slices.Collect(maps.Keys(counts))[0])
+}
+
+// onNodes returns " on n1 and n3" if only a few of the nodes have given the wrong answers, and otherwise "".
+func onNodes(r rundir.Results, d rundir.Damage) string {
+	var nodes []string
+	for _, node := range slices.Sorted(maps.Keys(d.Nodes)) {
+		nodes = append(nodes, shortName(node))
+	}
 	differs := func(a rundir.Anomaly) bool { return anomaly.ShowsDifferentNodes(a.Name) }
 	mayBeRight := 2*len(nodes) > r.Nodes && slices.ContainsFunc(r.Anomalies, differs) // the minority may have a write too many
-	if len(nodes) == 0 || len(nodes) > namedNodes || len(nodes) == r.Nodes || mayBeRight {
+	if len(nodes) == 0 || nodes[0] == "" || len(nodes) > namedNodes || len(nodes) == r.Nodes || mayBeRight {
 		return ""
 	}
 	return " on " + phrase.List(nodes)

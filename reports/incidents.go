@@ -1,14 +1,13 @@
 package reports
 
 import (
-	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/faultline-dev/faultline/checker/anomaly"
+	"github.com/faultline-dev/faultline/checker/answers"
+	"github.com/faultline-dev/faultline/checker/reads"
 	"github.com/faultline-dev/faultline/checker/sets"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/traits"
@@ -46,7 +45,7 @@ func incidents(r rundir.Results, h *history.History) []*incident {
 		m := newMember(a, i+1, h)
 		key := incidentKey{fault: faultOf(r.Faults, m.window)}
 		if key.fault < 0 {
-			key.name = a.Name
+			key.name = a.Called
 		}
 		if byKey[key] == nil {
 			byKey[key] = &incident{key: key}
@@ -77,6 +76,9 @@ func newMember(a rundir.Anomaly, no int, h *history.History) member {
 			m.nodes = append(m.nodes, node)
 		}
 	}
+	if wrong := answers.Wrong(h, a.Anomaly); wrong != answers.None { // later operations only show that it has not lasted
+		last = min(last, h.Done(wrong))
+	}
 	if first <= last {
 		m.window = window{first, last}
 	}
@@ -100,65 +102,52 @@ func faultOf(faults []rundir.Fault, w window) int {
 	return before
 }
 
-// title counts the incident's anomalies of each name, in their order.
+// title counts the incident's damage of each kind, in the order of its anomalies.
 func (x *incident) title(r rundir.Results, timed bool) string {
-	summaries := map[string]string{}
+	var kinds, parts []string
 	for _, m := range x.members {
-		if summaries[m.Name] == "" {
-			summaries[m.Name] = x.summary(r, m.Name, timed)
+		if !slices.Contains(kinds, m.Called) {
+			kinds, parts = append(kinds, m.Called), append(parts, x.summary(r, m.Called, timed))
 		}
-	}
-	// The results list more lost elements than they have witnesses.
-	if added := x.lostElements(r); len(added) > 1 && timed {
-		summaries[sets.Lost] = counted(sets.Lost, len(added)) + " that were added " + between(added)
-	}
-	inOrder := func(a, b string) int {
-		position := func(name string) int {
-			return slices.IndexFunc(x.members, func(m member) bool { return m.Name == name })
-		}
-		return position(a) - position(b)
-	}
-	var parts []string
-	for _, name := range slices.SortedFunc(maps.Keys(summaries), inOrder) {
-		parts = append(parts, summaries[name])
 	}
 	return strings.Join(parts, "; ")
 }
 
-// summary counts the incident's anomalies of one name. The results describe only some anomalies of
-// a run, so it may say "16 of the run's 2,986 stale reads".
-func (x *incident) summary(r rundir.Results, name string, timed bool) string {
+// summary counts the incident's damage of one kind. If the results describe only some of it, the incident has no count
+// or time of its own: "16 examples of the run's 2,986 stale reads".
+func (x *incident) summary(r rundir.Results, kind string, timed bool) string {
 	var times []time.Duration
 	for _, m := range x.members {
-		if m.Name == name {
+		if m.Called == kind {
 			times = append(times, m.to)
 		}
 	}
 	described := 0
 	for _, a := range r.Anomalies {
-		if a.Name == name {
+		if r.DamageName(a) == kind {
 			described++
 		}
 	}
-	total := r.Count()[name].Count
-	text := counted(name, min(len(times), max(total, 1))) // two checkers may describe one anomaly
-	if total > described {
-		text = fmt.Sprintf("%d of the run's %s %s", len(times), phrase.Thousands(total), anomaly.Of(name).Many)
+	total := r.Violations()[kind].Count
+	switch added := x.lostElements(r); {
+	case kind == reads.Lost && len(added) > 1 && timed: // the results list more lost elements than they have witnesses
+		return counted(kind, len(added)) + " that were made " + between(added)
+	case total != described:
+		return phrase.Plural(len(times), "example") + " of the run's " + counted(kind, total)
+	case !timed || slices.Min(times) == 0:
+		return counted(kind, len(times))
 	}
-	if !timed || slices.Min(times) == 0 {
-		return text
-	}
-	return text + ", seen " + between(times)
+	return counted(kind, len(times)) + ", seen " + between(times)
 }
 
 // lostElements returns when the incident's lost elements were added. It returns nil unless the
 // results list all lost elements.
 func (x *incident) lostElements(r rundir.Results) (added []time.Duration) {
-	if x.key.fault < 0 && x.key.name != sets.Lost {
+	if x.key.fault < 0 && x.key.name != reads.Lost {
 		return nil
 	}
 	losses := detail[sets.Detail](r, "set-full").Losses
-	if len(losses) != r.Count()[sets.Lost].Count {
+	if len(losses) != r.Violations()[reads.Lost].Count {
 		return nil
 	}
 	for _, l := range losses {

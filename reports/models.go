@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/health/diverged"
+	"github.com/faultline-dev/faultline/checker/reads"
 	"github.com/faultline-dev/faultline/checker/sets"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/traits"
@@ -226,7 +227,7 @@ func endFacts(r rundir.Results) []fact {
 		return facts
 	}
 	runs := []rundir.Results{r}
-	lost := claimWords(verdict.DurabilityClaim(runs), "none in the final reads", lostWords(r))
+	lost := claimWords(verdict.DurabilityClaim(runs), "none in the final reads", phrase.Thousands(r.DamageCounts()[reads.Lost]))
 	converged := claimWords(verdict.ConvergenceClaim(runs), "yes", "no")
 	return append(facts, fact{"Lost writes", lost}, fact{"Nodes converged", converged})
 }
@@ -264,21 +265,6 @@ func claimWords(c verdict.Claim, valid, invalid string) string {
 	}
 }
 
-// lostWords returns the number of lost writes. For a set, these are the adds of its lost elements and the removals
-// of its resurrected ones.
-func lostWords(r rundir.Results) string {
-	adds, removals := r.Totals["lost"].Count, r.Totals["resurrected"].Count
-	all := max(r.Consistency.Lost.Count, adds, min(1, r.Totals["lost-write"].Count))
-	if reported := r.Totals["lost-write"].Count; reported > 0 && reported < all {
-		return fmt.Sprintf("%s, with the %s among the anomalies", phrase.Thousands(all), phrase.Thousands(reported))
-	}
-	if adds == 0 || removals == 0 || adds+removals != all {
-		return phrase.Thousands(all)
-	}
-	return fmt.Sprintf("%s (%s and %s)",
-		phrase.Thousands(all), phrase.Plural(adds, "add"), phrase.Plural(removals, "removal"))
-}
-
 // sideFacts says which sides of the run's partitions stayed available. h may be nil.
 func sideFacts(r rundir.Results, h *history.History) []fact {
 	side := tradeoff.AvailableSide(h, r)
@@ -294,6 +280,8 @@ func shownChecks(r rundir.Results) []rundir.Check {
 	checks, why := slices.Clone(r.Checks), verdict.Uncompared(&r)
 	for i, c := range checks {
 		switch {
+		case c.Checker == "ladder" && r.Verdict == checker.Invalid: // it only measures, so its own verdict is always valid
+			checks[i].Verdict = checker.Merge(c.Verdict, r.Ladder[consistency.Linearizable])
 		case c.Checker != diverged.Diverged || c.Verdict != checker.Valid:
 		case r.Totals[diverged.Diverged].Count > 0:
 			checks[i].Verdict, checks[i].Reason = checker.Invalid, "another check has found nodes that differ"

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker/anomaly"
-	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/internal/course"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -48,18 +47,18 @@ func peersOf(r rundir.Results, lead rundir.Anomaly) []rundir.Anomaly {
 // sharedWords puts what some peers have in common into sentences. It returns "" if there is nothing.
 func sharedWords(r rundir.Results, peers []rundir.Anomaly, clauses []string) string {
 	lead := peers[0]
-	total, many := r.Count()[lead.Name], anomaly.Of(lead.Name).Many
+	kind := r.DamageName(lead)
+	total, found, many := r.Violations()[kind], r.Count()[lead.Name], anomaly.Of(kind).Many
 	var text string
 	switch {
 	case len(clauses) == 0:
-	case total.Count > len(peers):
-		text = fmt.Sprintf("In each of the %d %s that the results describe (of %s), %s.",
-			len(peers), many, phrase.Thousands(total.Count), strings.Join(clauses, "; "))
+	case total.Count != len(peers), found.Count != len(peers):
+		text = fmt.Sprintf("In each of %d examples of the %s, %s.", len(peers), counted(kind, total.Count), strings.Join(clauses, "; "))
 	default:
 		text = fmt.Sprintf("In each of the %d %s, %s.", len(peers), many, strings.Join(clauses, "; "))
 	}
-	if len(peers) > 1 && total.Keys == 1 && r.Ops.Keys > 1 && lead.Key != "" {
-		text = join(text, fmt.Sprintf("All %s are on the key %s.", counted(lead.Name, total.Count), shortName(lead.Key)))
+	if total.Count > 1 && total.Count == found.Count && found.Keys == 1 && r.Ops.Keys > 1 && lead.Key != "" {
+		text = join(text, fmt.Sprintf("All %s are on the key %s.", counted(kind, total.Count), shortName(lead.Key)))
 	}
 	return text
 }

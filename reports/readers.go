@@ -16,6 +16,10 @@ func forReaders(r rundir.Results, h *history.History) rundir.Results {
 	if r.Verdict == checker.Invalid { // an anomaly needs no more coverage, and --online ends the run early on purpose
 		r.Power.Missing = nil
 	}
+	r.Anomalies = slices.Clone(r.Anomalies)
+	for i, a := range r.Anomalies {
+		r.Anomalies[i].Called = r.DamageName(a)
+	}
 	if h == nil {
 		return r
 	}

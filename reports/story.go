@@ -49,7 +49,8 @@ func tell(s Source, a rundir.Anomaly, peers []course.Course, found experiments.S
 		return nil
 	}
 	in := anomalyInput(s, a)
-	in.Peers = peers
+	s.Results.Locate(s.History)
+	in.Peers, in.HasOneNode = peers, onlyNode(s.Results.Violations()[s.Results.DamageName(a)].Nodes) != ""
 	if found.Anomaly == a.Name && !s.isShrunkSimulation() {
 		in.Experiments = found
 	}

@@ -180,8 +180,8 @@ func TestOneCardForEachIncident(t *testing.T) {
 		got = append(got, fmt.Sprintf("%s | %s | %d more", card.Title, card.Witnesses[0].Nodes, len(card.More)))
 	}
 	want := []string{
-		joinUnits("3 lost elements that were added between 1.2 s and 3.9 s | n1 | 2 more"),
-		joinUnits("1 lost element, seen at 9.0 s | n1 and n3 | 0 more"),
+		joinUnits("3 lost writes that were made between 1.2 s and 3.9 s | n1 | 2 more"),
+		joinUnits("1 lost write, seen at 9.0 s | n1 and n3 | 0 more"),
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

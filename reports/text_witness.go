@@ -39,7 +39,7 @@ func (w *witness) bars(faults []rundir.Fault, s render.Screen) render.Document {
 	} else if !s.Piped && slices.ContainsFunc(indented, isTooWide) {
 		d = aboveBars(witnessRows(w, min(textScale, s.Width/3)), s.Width)
 	}
-	for _, f := range activeDuring(faults, w.from, w.to) {
+	for _, f := range w.activeFaults(faults) {
 		d = append(d, render.Paragraph("during "+faultWords(f)))
 	}
 	return d

@@ -23,10 +23,11 @@ func (s *Source) upgrade(f *rundir.Folder) {
 }
 
 // readExamples takes the anomalies of a run with several workloads from their folders. Older releases have kept only
-// the three most serious ones of each, among which the lead may be missing.
+// the three most serious ones of each, among which the lead may be missing. They have not summed up the damage either.
 func (s *Source) readExamples(f *rundir.Folder) {
 	var all []rundir.Anomaly
-	for _, w := range listedWorkloads(s.Results) {
+	workloads := slices.Clone(s.Results.Workloads)
+	for i, w := range listedWorkloads(s.Results) {
 		folder, err := f.OpenFor(w.Workload)
 		if err != nil {
 			return
@@ -36,10 +37,12 @@ func (s *Source) readExamples(f *rundir.Folder) {
 			return
 		}
 		all = append(all, verdict.Examples(own)...)
+		workloads[i].Damage = own.Violations()
 	}
 	if all != nil {
 		slices.SortStableFunc(all, func(a, b rundir.Anomaly) int { return anomaly.CompareClasses(a.Class, b.Class) })
-		s.Results.Anomalies = all
+		s.Results.Anomalies, s.Results.Workloads = all, workloads
+		s.Results.SumDamage()
 	}
 }
 

@@ -171,11 +171,15 @@ func (w *witness) moments() []time.Duration {
 	return slices.Compact(t)
 }
 
-// activeDuring returns the faults that were active at some time in [from, to].
-func activeDuring(faults []rundir.Fault, from, to time.Duration) []rundir.Fault {
+// activeFaults returns the faults that were active between the start of the witness and its wrong answer.
+func (w *witness) activeFaults(faults []rundir.Fault) []rundir.Fault {
+	to := w.to
+	if i := slices.IndexFunc(w.spans, func(s span) bool { return s.culprit }); i >= 0 {
+		to = min(to, w.spans[i].Return)
+	}
 	var d []rundir.Fault
 	for _, f := range faults {
-		if f.Start <= to && (f.End == 0 || f.End >= from) {
+		if f.Start <= to && (f.End == 0 || f.End >= w.from) {
 			d = append(d, f)
 		}
 	}

@@ -35,29 +35,6 @@ func subject(r rundir.Results) string {
 	return s
 }
 
-// anomalyWords says how many anomalies of each kind there are, beginning with the most serious
-// kind: "2 lost writes and 2,986 stale reads". A single kind also has its keys: "2 lost writes on 1 of 10 keys".
-func anomalyWords(r rundir.Results) string {
-	totals := r.Count()
-	names := slices.SortedFunc(maps.Keys(totals), anomaly.Compare)
-	var words []string
-	for _, name := range names {
-		s, t := counted(name, totals[name].Count), totals[name]
-		switch {
-		case t.Keys == 0 || t.Count == 1 || r.Ops.Keys == 1 || len(names) > 1:
-		case r.Ops.Keys >= t.Keys:
-			s += fmt.Sprintf(" on %s of %s", phrase.Thousands(t.Keys), phrase.Plural(r.Ops.Keys, "key"))
-		default:
-			s += " on " + phrase.Plural(t.Keys, "key")
-		}
-		words = append(words, s)
-	}
-	if len(words) == 0 {
-		return "an anomaly"
-	}
-	return phrase.List(words)
-}
-
 // counted returns a number of anomalies as text: "2,986 stale reads".
 func counted(name string, n int) string {
 	if n == 1 {
@@ -68,7 +45,7 @@ func counted(name string, n int) string {
 
 // heading returns an anomaly's name as a title: "Stale read".
 func heading(a rundir.Anomaly) string {
-	return upper(anomaly.Of(a.Name).One)
+	return upper(anomaly.Of(cmp.Or(a.Called, a.Name)).One)
 }
 
 // headingOn returns the title with the anomaly's key: "Stale read on k5".

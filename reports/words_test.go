@@ -20,8 +20,11 @@ func TestSentenceCounts(t *testing.T) {
 		"raft lost a write. The run violates linearizability, with 1 lost write and 12 stale reads.": {
 			Checks: linear, Ops: rundir.Ops{Keys: 10}, Totals: map[string]checker.Total{"stale-read": {Count: 12, Keys: 3}, "lost-write": {Count: 1, Keys: 1}},
 		},
-		"raft lost writes. The run has 459 lost elements.": {
+		"raft lost writes. The run has 459 lost writes.": {
 			Ops: rundir.Ops{Keys: 1}, Totals: map[string]checker.Total{"lost": {Count: 459, Keys: 1}},
+		},
+		"raft left its nodes with different data. The run has 4 diverged keys.": {
+			Totals: map[string]checker.Total{"diverged": {Count: 4, Keys: 4}},
 		},
 		"raft left its nodes with logs that contradict each other. The run has 1 violation of log-matching and 2 reads out of bounds.": {
 			Totals: map[string]checker.Total{"log-matching": {Count: 1}, "out-of-bounds": {Count: 2}},

@@ -162,6 +162,7 @@ func summaryOf(whole rundir.Results, workload string) rundir.Results {
 	for _, w := range whole.Workloads {
 		if w.Workload == workload {
 			r.Verdict, r.Reason, r.Totals, r.Classes = w.Verdict, w.Reason, w.Totals, w.Classes
+			r.Damage = w.Damage
 			r.Ops = rundir.Ops{Count: w.Ops}
 		}
 	}
@@ -177,7 +178,7 @@ type workloadRow struct {
 // workloadRows returns nil for a run with one workload, whose row would only repeat the headline.
 func workloadRows(r rundir.Results) (rows []workloadRow) {
 	for _, w := range listedWorkloads(r) {
-		own := rundir.Results{Verdict: w.Verdict, Totals: w.Totals, Classes: w.Classes, Bug: r.Bug}
+		own := rundir.Results{Workload: w.Workload, Verdict: w.Verdict, Totals: w.Totals, Damage: w.Damage, Classes: w.Classes, Bug: r.Bug}
 		row := workloadRow{Workload: plain.Clean(w.Workload), Verdict: w.Verdict}
 		switch w.Verdict {
 		case checker.Valid:

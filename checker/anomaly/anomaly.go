@@ -34,7 +34,7 @@ var kinds = []Kind{ //nolint:gochecknoglobals // a table
 	{"lost-write", "lost write", "lost writes", "An acknowledged write is kept until a later write replaces it."},
 	{"lost-synced-write", "lost synced write", "lost synced writes", "A write that the server has confirmed to be on disk survives every crash."},
 	{"lost-earlier-write", "lost earlier write", "lost earlier writes", "A crash loses only the last writes: if a write survives, so do all writes before it."},
-	{"lost", "lost element", "lost elements", "An acknowledged element is never lost."},
+	{"lost", "lost write", "lost writes", "An acknowledged element is never lost."},
 	{
 		"unsafe-acknowledgement", "unsafe acknowledgement", "unsafe acknowledgements",
 		"A primary acknowledges no write while it reaches fewer nodes than its settings require.",

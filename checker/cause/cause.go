@@ -22,6 +22,8 @@ const (
 	UnplannedFailover Event = "unplanned-failover"
 	// LeaseEnd means that the first holder's lease or session had time to end.
 	LeaseEnd Event = "lease-end"
+	// ClockSkew means that a fault made a clock jump, or run more than 10 % too fast or too slow.
+	ClockSkew Event = "clock-skew"
 	// Retry means that a client sent a request again. Its operation then has this word as its form.
 	Retry Event = "retry"
 	// OtherServer means that the operations of the witness did not all go to one server.
@@ -51,7 +53,7 @@ const (
 // IsFault reports whether the event is a fault of nodes, or a fail-over. Its effect ends at some time.
 func (e Event) IsFault() bool {
 	return slices.Contains([]Event{
-		Crash, Disruption, Failover, UnplannedFailover, NodePause, SecondRestart, CrashInDefragmentation,
+		Crash, Disruption, Failover, UnplannedFailover, NodePause, SecondRestart, CrashInDefragmentation, ClockSkew,
 	}, e)
 }
 

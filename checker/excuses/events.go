@@ -38,6 +38,8 @@ func (c Case) event(name cause.Event) string {
 		return c.failover(name == cause.UnplannedFailover)
 	case cause.LeaseEnd:
 		return c.leaseEnd()
+	case cause.ClockSkew:
+		return c.fault(0, faults.Span.Skews)
 	case cause.Retry:
 		return c.retry()
 	case cause.OtherServer:

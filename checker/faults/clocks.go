@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -54,3 +55,17 @@ func (s Span) Lasts() bool { return evidence.FactsOf(s.Evidence).Lasts }
 
 // Skipped reports whether the fault changed nothing, because it found no suitable target.
 func (s Span) Skipped() bool { return evidence.FactsOf(s.Gone).Skipped != nil }
+
+// Skews reports whether the fault made a clock jump, or was measured to make it more than 10 % too fast or too slow.
+// Leases allow for less than that.
+func (s Span) Skews() bool {
+	if !s.Is("clock:drift") {
+		return s.Kind() == "clock"
+	}
+	first := map[string]Clock{}
+	return slices.ContainsFunc(s.Clocks, func(c Clock) bool {
+		was := cmp.Or(first[c.Node], c)
+		first[c.Node] = was
+		return (c.Ahead - was.Ahead).Abs() > (c.At-was.At)/10
+	})
+}

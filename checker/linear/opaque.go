@@ -1,6 +1,7 @@
 package linear
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -49,7 +50,7 @@ func (p *plan) byOpaqueModel(pt part, pr *problem, m model.Opaque) decision {
 
 func (p *plan) opaqueAnomaly(h *history.History, calls []entry, w orders.Witness) checker.Anomaly {
 	culprit := int(calls[w.Culprit].id)
-	describe := func(state any) string { return checker.Short(fmt.Sprint(state)) }
+	describe := func(state any) string { return cmp.Or(checker.Short(fmt.Sprint(state)), `""`) }
 	result := ""
 	if h.Out(culprit) != history.Nil {
 		result = " and got " + checker.Short(model.Text(h, h.Out(culprit)))

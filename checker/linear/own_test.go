@@ -56,6 +56,15 @@ func TestOwnModels(t *testing.T) {
 	}
 }
 
+func TestAnEmptyStateIsShownInQuotes(t *testing.T) {
+	text := model.New("text", "", func(state string, op history.Operation) (string, bool) { return state, op.Returned(state) })
+	rec := history.NewRecorder()
+	rec.Invoke(0, "read", "k", nil).Return("x", nil)
+	if r := Check(t.Context(), rec.History(), text); !strings.Contains(r.String(), `does not allow in the state "".`) {
+		t.Errorf("got %v", r)
+	}
+}
+
 func TestTheWitnessOfAnOwnModelHasTheResultTheStateAndFewOperations(t *testing.T) {
 	bucket := model.New("bucket", 20, func(left int, op history.Operation) (int, bool) {
 		if op.F == "refill" {

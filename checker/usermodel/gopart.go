@@ -1,6 +1,7 @@
 package usermodel
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -193,7 +194,7 @@ func (m *GoModel) Label(op porcupine.Operation) string {
 }
 
 // Text returns a user's value with the names of its fields.
-func Text(value any) string { return fmt.Sprintf("%+v", value) }
+func Text(value any) string { return cmp.Or(fmt.Sprintf("%+v", value), `""`) }
 
 // partTeller implements teller.
 type partTeller struct {
@@ -222,7 +223,7 @@ func (t partTeller) states(all ...any) (texts []string) {
 		describe = Text
 	}
 	for _, state := range all {
-		texts = append(texts, describe(state))
+		texts = append(texts, cmp.Or(describe(state), `""`))
 	}
 	return texts
 }

@@ -58,6 +58,8 @@ func excused(t *testing.T, risk clients.Risk, settings []string, anomaly string,
 			failovers = append(failovers, at)
 		case cause.LeaseEnd:
 			lease["lease_ns"] = int64(time.Second)
+		case cause.ClockSkew:
+			inject("clock", "jump", "")
 		case cause.Eviction:
 			evictions = []cause.Evicted{{Node: "n1", After: at, By: at, Keys: 1}}
 		case cause.ExpiringKey:

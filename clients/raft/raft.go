@@ -2,8 +2,10 @@
 package raft
 
 import (
+	"github.com/faultline-dev/faultline/checker/cause"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/bundled"
+	"github.com/faultline-dev/faultline/internal/base/citation"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -19,6 +21,14 @@ func System(bugs []clients.Bug) clients.System {
 			[]string{"local"}, "linearizable", "lease", "local"),
 		bundled.RecipeOption(),
 	}
+	s.Guide.Risks = []clients.Risk{{
+		Text: "With reads=lease, the leader answers reads by itself while its clock says that no other node can have been elected. " +
+			"If a clock jumps, or runs more than 10 % too fast or too slow, such a read can be stale. reads=linearizable needs no clock.",
+		URL:     citation.Manual() + "design/simulator.md#failure-model",
+		Options: []string{"reads=lease"}, Needs: []cause.Event{cause.ClockSkew},
+		Lasting:   true, // a clock that was set back stands still until it has caught up
+		Anomalies: []string{"stale-read", "nonlinearizable", "resurrected"},
+	}}
 	s.Admin.Members = bundled.Members
 	s.Leader.Find, s.Leader.Prompt = bundled.Leader, clients.Always
 	s.Promises.MajorityServes = true

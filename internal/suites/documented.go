@@ -48,7 +48,7 @@ func (o Outcome) resultsOf(w rundir.WorkloadResult) rundir.Results {
 	}
 	if err != nil {
 		return rundir.Results{
-			Workload: w.Workload, Verdict: checker.Merge(w.Verdict, checker.Unknown), Totals: w.Totals, Classes: w.Classes,
+			Workload: w.Workload, Verdict: checker.Merge(w.Verdict, checker.Unknown), Totals: w.Totals, Damage: w.Damage, Classes: w.Classes,
 			Reason: "its results cannot be read: " + err.Error(),
 		}
 	}

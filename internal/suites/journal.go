@@ -2,6 +2,7 @@ package suites
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -45,6 +46,9 @@ type Journal struct {
 	// lines are the stored runs of unchanged cases. contents has what each case tests now; see ReadContents.
 	lines    []entryLine
 	contents []contents.Contents
+	// earlier is how long the executions before this one took, and begun is when this one began.
+	earlier time.Duration
+	begun   time.Time
 }
 
 type header struct {
@@ -59,6 +63,8 @@ type entryLine struct {
 	Asked string `json:"asked"`
 	// Contents has the files and images that the run has tested.
 	Contents contents.Digests `json:"contents,omitzero"`
+	// Elapsed is how long the suite had taken when the run ended, without the time between its executions.
+	Elapsed time.Duration `json:"elapsed_ns,omitempty"`
 	Outcome
 }
 
@@ -99,7 +105,7 @@ func NewJournal(runsDir string, s Suite, seed uint64, now time.Time) (*Journal, 
 	if err != nil {
 		return nil, err
 	}
-	j := &Journal{Dir: dir, Seed: seed, s: s, f: f}
+	j := &Journal{Dir: dir, Seed: seed, s: s, f: f, begun: time.Now()}
 	return j, j.f.Add(header{journalFormat, s.Name, seed})
 }
 
@@ -175,7 +181,7 @@ func readJournal(path string, s Suite) (*Journal, error) {
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", path, err)
 			}
-			j = &Journal{Dir: filepath.Dir(path), Seed: h.Seed, s: s}
+			j = &Journal{Dir: filepath.Dir(path), Seed: h.Seed, s: s, begun: time.Now()}
 			if h.Format < journalFormat {
 				j.older = []any{}
 			}
@@ -189,6 +195,7 @@ func readJournal(path string, s Suite) (*Journal, error) {
 			return nil, fmt.Errorf("%s:%d: the line is not the outcome of a run; remove the folder to start again", path, n)
 		}
 		j.upgrade(&o, line)
+		j.earlier = cmp.Or(o.Elapsed, j.earlier+o.Took) // older journals have only the times of the runs
 		if i, unchanged := cases[o.Asked]; unchanged {
 			o.Case = i
 			o.Outcome = s.Cases[i].Expect.judged(o.Outcome)
@@ -208,13 +215,14 @@ func (j *Journal) Add(o Outcome) error {
 			return err
 		}
 	}
-	return j.f.Add(entryLine{j.s.Cases[o.Case].fingerprint(), j.digestsOf(o.Case), o})
+	return j.f.Add(entryLine{j.s.Cases[o.Case].fingerprint(), j.digestsOf(o.Case), j.earlier + time.Since(j.begun), o})
 }
 
 // Execute performs the runs that the journal does not contain yet, records their outcomes, and writes
 // the summary to j.Dir. It overrides o.Seed, o.Done and o.Now.
 func (j *Journal) Execute(ctx context.Context, o Options) (m Summary, err error) {
-	begun, update := time.Now(), o.Update
+	j.begun = time.Now()
+	update := o.Update
 	o.Seed, o.Done, o.Now = j.Seed, j.Done, time.Now
 	o.Update = func(out Outcome) {
 		err = errors.Join(err, j.Add(out))
@@ -222,7 +230,7 @@ func (j *Journal) Execute(ctx context.Context, o Options) (m Summary, err error)
 			update(out)
 		}
 	}
-	m, failed := j.summarize(Execute(ctx, j.s, o), begun)
+	m, failed := j.summarize(Execute(ctx, j.s, o), j.begun.Add(-j.earlier))
 	return m, errors.Join(err, failed)
 }
 

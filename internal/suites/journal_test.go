@@ -13,6 +13,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -37,6 +38,43 @@ func TestRunsWithManyFaultsCanBeContinued(t *testing.T) {
 	again, err := readJournal(filepath.Join(j.Dir, JournalFile), s)
 	if err != nil || len(again.Done) != 1 || again.Done[0].Results.LeftOut != 10_000 {
 		t.Errorf("got %d runs, %v", len(again.Done), err)
+	}
+}
+
+func TestAResumedSuiteCountsItsEarlierTime(t *testing.T) {
+	t.Parallel()
+	s, err := Read(strings.NewReader("name: s\nruns: [{name: a}]"), "s.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	j, err := NewJournal(dir, s, 1, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	j.begun = j.begun.Add(-time.Hour)
+	if err := errors.Join(j.Add(Outcome{State: Expected, Results: rundir.Results{Verdict: checker.Valid}}), j.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if j, err = Resume(dir, s); err != nil {
+		t.Fatal(err)
+	}
+	m, err := j.Execute(t.Context(), Options{})
+	if err = errors.Join(err, j.Close()); err != nil || m.Took < time.Hour || m.Took >= 2*time.Hour {
+		t.Errorf("the suite took %v: %v", m.Took, err)
+	}
+}
+
+func TestLostWriteIsExpectedInEveryWorkload(t *testing.T) {
+	t.Parallel()
+	lost := &rundir.Consistency{Lost: consistency.Losses{Count: 1}}
+	for workload, name := range map[string]string{"register": "lost-write", "set": "lost", "cache": "early-eviction"} {
+		r := rundir.Results{Workload: workload, Verdict: checker.Invalid, Consistency: lost, Totals: map[string]checker.Total{name: {Count: 1}}}
+		for expected, want := range map[string]bool{"lost-write": true, name: true, "stale-read": false} {
+			if got := (Expect{Verdict: checker.Invalid, Anomalies: [][]string{{expected}}}).Met(r); got != want {
+				t.Errorf("%s with %s meets %s: %v", workload, name, expected, got)
+			}
+		}
 	}
 }
 

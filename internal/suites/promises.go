@@ -152,8 +152,10 @@ func (e Expect) promiseOf(r rundir.Results, workload, anomaly string) (_ promise
 	}
 	promises = append(promises, e.promises...)
 	ofWorkload := func(p promise) bool { return slices.Contains(p.workloads, workload) }
+	names := []string{anomaly, r.DamageName(rundir.Anomaly{Anomaly: checker.Anomaly{Name: anomaly}, Workload: workload})}
+	isMeant := func(name string) bool { return slices.Contains(names, name) }
 	for _, fits := range []func(promise) bool{
-		func(p promise) bool { return slices.Contains(p.anomalies, anomaly) && p.appliesTo(r) },
+		func(p promise) bool { return slices.ContainsFunc(p.anomalies, isMeant) && p.appliesTo(r) },
 		func(p promise) bool { return ofWorkload(p) && p.anomalies == nil },
 		ofWorkload,
 	} {

@@ -130,9 +130,9 @@ func (e Expect) fits(r rundir.Results) bool {
 	if r.Error != "" || !accepted || e.breaksPromise(r) {
 		return false
 	}
-	counts := r.AnomalyCounts()
+	counts, damage := r.AnomalyCounts(), r.Violations()
 	for _, alternatives := range e.Anomalies {
-		if !slices.ContainsFunc(alternatives, func(name string) bool { return counts[name] > 0 }) {
+		if !slices.ContainsFunc(alternatives, func(name string) bool { return counts[name]+damage[name].Count > 0 }) {
 			return false
 		}
 	}

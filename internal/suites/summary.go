@@ -281,19 +281,12 @@ func rate(n int) string {
 	return strconv.FormatFloat(100*p, 'g', 2, 64) + " %"
 }
 
-// Found returns the anomalies in the case's runs, with how often each was found: "stale-read × 3".
+// Found counts the damage in the case's runs: "3 stale reads". It returns "" if no run has an anomaly.
 func (c CaseSummary) Found() string {
-	n := map[string]int{}
-	for _, o := range c.Runs {
-		for name, k := range o.Results.AnomalyCounts() {
-			n[name] += k
-		}
+	if !slices.ContainsFunc(c.Runs, func(o Outcome) bool { return o.Results.Found() > 0 }) {
+		return ""
 	}
-	var s []string
-	for _, name := range slices.Sorted(maps.Keys(n)) {
-		s = append(s, fmt.Sprintf("%s × %d", name, n[name]))
-	}
-	return strings.Join(s, ", ")
+	return cmp.Or(c.damage(), reports.Damage(c.results()...)) // the runs may name no workload
 }
 
 // Why returns the reasons why runs were not as expected.

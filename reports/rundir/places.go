@@ -5,28 +5,51 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/checker/answers"
+	"github.com/faultline-dev/faultline/checker/caches"
 	"github.com/faultline-dev/faultline/history"
 )
 
 // maxLocated is the number of anomalies of each name that Locate looks at, since each can take a pass over the history.
 const maxLocated = 16
 
-// Locate sets Node, Acknowledged and Writer in the anomalies, so that a headline can say where the damage is.
+// Locate sets Node, Acknowledged and Writer in the first anomalies of each name.
 func (r *Results) Locate(h *history.History) {
 	r.Anomalies = slices.Clone(r.Anomalies)
 	located := map[string]int{}
 	for n := range r.Anomalies {
 		a := &r.Anomalies[n]
-		if located[a.Name]++; located[a.Name] > maxLocated || a.Workload != "" {
-			continue
+		if located[a.Name]++; located[a.Name] <= maxLocated && a.Workload == "" {
+			r.locate(a, h)
 		}
-		wrong := answers.Wrong(h, a.Anomaly)
-		if wrong != answers.None {
-			a.Node = r.nodeOf(h.Operation(wrong))
+	}
+}
+
+// LocateAll sets Located from all anomalies of the run, of which the results keep only some examples.
+func (r *Results) LocateAll(all []Anomaly, h *history.History) {
+	all = slices.Clone(all)
+	evicted := map[int]bool{} // several gets can miss the same entry
+	for n, a := range all {
+		r.locate(&all[n], h)
+		if a.Name == caches.EarlyEviction {
+			for _, set := range answers.Missed(h, a.Anomaly, answers.None) {
+				evicted[set] = true
+			}
 		}
-		if anomaly.IsLoss(a.Name) {
-			a.Acknowledged, a.Writer = r.acknowledged(h, answers.Missed(h, a.Anomaly, wrong))
-		}
+	}
+	r.Located = r.damageOf(all)
+	if d, complete := r.Located[caches.EarlyEviction]; complete {
+		d.Count = len(evicted)
+		r.Located[caches.EarlyEviction] = d
+	}
+}
+
+func (r *Results) locate(a *Anomaly, h *history.History) {
+	wrong := answers.Wrong(h, a.Anomaly)
+	if wrong != answers.None {
+		a.Node = r.nodeOf(h.Operation(wrong))
+	}
+	if anomaly.IsLoss(a.Name) {
+		a.Acknowledged, a.Writer = r.acknowledged(h, answers.Missed(h, a.Anomaly, wrong))
 	}
 }
 

@@ -88,6 +88,10 @@ type Results struct {
 	Notes []string `json:"notes,omitempty"`
 	// Warnings says what the verdict of a run does not cover, such as tracebacks in the nodes' logs.
 	Warnings []string `json:"warnings,omitempty"`
+	// Damage has the Violations. It is nil in formats 1 to 7, and during a check. Located is then what all anomalies
+	// of each name have shown, if LocateAll has looked at them.
+	Damage  map[string]Damage `json:"damage,omitempty"`
+	Located map[string]Damage `json:"-"`
 	// Totals counts the anomalies by name, including those omitted from Anomalies.
 	Totals       map[string]checker.Total   `json:"totals"`
 	Ladder       map[string]checker.Verdict `json:"ladder"`
@@ -185,6 +189,8 @@ type Anomaly struct {
 	// Acknowledged is set if a lost write had succeeded, and Writer is then the node that has acknowledged it, or "".
 	Acknowledged bool   `json:"acknowledged,omitempty"`
 	Writer       string `json:"writer,omitempty"`
+	// Called is set for reports, to the name by which they call the anomaly.
+	Called string `json:"-"`
 }
 
 // Fault describes a fault that was injected during the run.
@@ -224,6 +230,9 @@ func (r *Results) Add(res checker.Result) error {
 	}
 	for _, a := range res.Anomalies {
 		r.Anomalies = append(r.Anomalies, Anomaly{Anomaly: a, Checker: res.Checker})
+	}
+	if len(res.Count()) > 0 {
+		r.Damage = nil
 	}
 	if r.Totals == nil {
 		r.Totals = map[string]checker.Total{}
@@ -306,10 +315,10 @@ func (r *Results) AnomalyCounts() map[string]int {
 	return n
 }
 
-// Found returns the total number of anomalies.
+// Found returns the sum of all Violations.
 func (r *Results) Found() int {
 	n := 0
-	for _, t := range r.Count() {
+	for _, t := range r.Violations() {
 		n += t.Count
 	}
 	return n

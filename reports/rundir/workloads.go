@@ -23,6 +23,7 @@ type WorkloadResult struct {
 	Reason  string                   `json:"reason,omitempty"`
 	Ops     Count                    `json:"ops"`
 	Totals  map[string]checker.Total `json:"totals,omitempty"`
+	Damage  map[string]Damage        `json:"damage,omitempty"`
 	Classes []ClassCount             `json:"classes,omitempty"`
 	Ways    []way.Tested             `json:"ways,omitempty"`
 }

@@ -39,9 +39,9 @@ func functions() template.FuncMap {
 		},
 		"anomalies": func(r rundir.Results) string {
 			var s []string
-			counts := r.AnomalyCounts()
+			counts := r.Violations()
 			for _, n := range slices.Sorted(maps.Keys(counts)) {
-				s = append(s, n+" × "+strconv.Itoa(counts[n]))
+				s = append(s, n+" × "+strconv.Itoa(counts[n].Count))
 			}
 			return checker.Short(strings.Join(s, ", "))
 		},

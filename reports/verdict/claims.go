@@ -240,11 +240,11 @@ func PromiseOf(r *rundir.Results) (_ checker.Guarantee, declared bool) {
 
 // StaleReads returns the number of a run's stale reads, and whether its checkers have counted them.
 func StaleReads(r *rundir.Results) (n int, counted bool) {
-	n = r.Totals["stale-read"].Count
+	n = r.DamageCounts()["stale-read"]
 	counted = n > 0
 	for _, c := range r.Checks {
-		figure, has := c.Figures["stale_reads"]
-		n, counted = max(n, int(figure)), counted || has
+		_, has := c.Figures["stale_reads"]
+		counted = counted || has
 	}
 	return n, counted
 }

@@ -127,10 +127,11 @@ func Blame(r rundir.Results) string {
 }
 
 func blameOfClasses(r rundir.Results) string {
-	counts := map[anomaly.Class]int{}
+	counts, all := map[anomaly.Class]int{}, 0
 	var references []string
 	for _, c := range r.Classes {
 		counts[c.Class] += c.Count
+		all += c.Count
 		if text := KnownBugText(c.Reference, c.Fixed); text != "" && !slices.Contains(references, text) {
 			references = append(references, text)
 		}
@@ -142,6 +143,7 @@ func blameOfClasses(r rundir.Results) string {
 		return "That exceeds the limit of " + r.Outages.Limit.String() + "."
 	}
 	var parts []string
+	found := cmp.Or(r.Found(), all)
 	for _, class := range []anomaly.Class{anomaly.Bug, anomaly.KnownBug, anomaly.Documented, anomaly.Unexamined} {
 		if counts[class] == 0 {
 			continue
@@ -150,13 +152,16 @@ func blameOfClasses(r rundir.Results) string {
 		if len(counts) == 1 {
 			return sentence("This is " + text)
 		}
-		verb := " are "
-		if counts[class] == 1 {
-			verb = " is "
+		switch {
+		case all != found: // the classes count the reads that show some damage
+			parts = append(parts, "some are "+text)
+		case counts[class] == 1:
+			parts = append(parts, "1 is "+text)
+		default:
+			parts = append(parts, phrase.Thousands(counts[class])+" are "+text)
 		}
-		parts = append(parts, phrase.Thousands(counts[class])+verb+text)
 	}
-	return sentence("Of these, " + phrase.List(parts))
+	return sentence("Of the " + phrase.Thousands(found) + " anomalies, " + strings.Join(parts, "; "))
 }
 
 // exceedsOnlyLimit reports whether the only anomaly of a run is an outage beyond the user's limit. The system need not

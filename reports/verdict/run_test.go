@@ -28,11 +28,11 @@ func TestARunHasOneConclusion(t *testing.T) {
 		{invalid(known), 1, Violated, "This is a known bug (store#1, fixed in 1.2)."},
 		{
 			invalid(rundir.ClassCount{Class: anomaly.Bug, Count: 1}, documented), 1, Violated,
-			"Of these, 1 is a bug and 16 are documented behaviour.",
+			"Of the 17 anomalies, 1 is a bug; 16 are documented behaviour.",
 		},
 		{
 			invalid(documented, rundir.ClassCount{Class: anomaly.Unexamined, Count: 3}), 1, Undecided,
-			"Of these, 16 are documented behaviour and 3 are not examined for a cause.",
+			"Of the 19 anomalies, 16 are documented behaviour; 3 are not examined for a cause.",
 		},
 	} {
 		got := OfRun(c.results)

@@ -218,6 +218,10 @@ func measure(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.
 	survey(ctx, w, e, res, found)
 	classify.BeyondPromise(e.Test, w.Options, res)
 	*res = verdict.Reconciled(*res)
+	if damage := res.Violations(); len(damage) > 0 {
+		res.Damage = damage
+	}
+	res.Located = nil
 	return err
 }
 

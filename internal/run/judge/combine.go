@@ -29,7 +29,7 @@ func Combine(t rundir.Test, all []rundir.Results) rundir.Results {
 	for _, r := range all {
 		own := rundir.WorkloadResult{
 			Workload: r.Workload, Verdict: r.Verdict, Ops: r.Ops.Count, Totals: r.Totals, Classes: r.Classes,
-			Ways: r.Ways,
+			Ways: r.Ways, Damage: r.Violations(),
 		}
 		if r.Verdict == checker.Unknown {
 			own.Reason = r.Why()
@@ -61,6 +61,7 @@ func Combine(t rundir.Test, all []rundir.Results) rundir.Results {
 		}
 	}
 	res.NoteOtherRules()
+	res.SumDamage()
 	if t.Replays != nil && res.Verdict != checker.Invalid {
 		res.Verdict, res.Reason = checker.Unknown, notRepeated(*t.Replays)
 	}

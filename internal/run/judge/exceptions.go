@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/cause"
+	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/excuses"
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/checker/rollback"
@@ -75,6 +76,13 @@ func (e Evidence) withExceptions() Evidence {
 	}
 	e.Test.About.Risks = risks
 	promise := e.Test.Promise
+	if promise.Documented.Model == consistency.Linearizable && e.brokeClocks() { // reads may then be as stale as local ones
+		isPromised := promise.Checked == promise.Documented
+		promise.Documented.Model, promise.Documented.Durable = consistency.Eventual, true
+		if isPromised {
+			promise.Checked = promise.Documented
+		}
+	}
 	for _, g := range []*checker.Guarantee{&promise.Checked, &promise.Documented} {
 		if len(e.allowedBy(*g)) == 0 {
 			g.Until = ""
@@ -82,6 +90,13 @@ func (e Evidence) withExceptions() Evidence {
 	}
 	e.Test.Promise = promise
 	return e
+}
+
+// brokeClocks reports whether the system's reads rely on the clocks, and a fault has skewed a clock.
+func (e Evidence) brokeClocks() bool {
+	reliesOnClocks := func(r rundir.Risk) bool { return slices.Contains(r.Needs, cause.ClockSkew) }
+	skewed := func(s faults.Span) bool { return s.Skews() && excuses.CanExplain(s, 0, history.Forever) }
+	return slices.ContainsFunc(e.Test.About.Risks, reliesOnClocks) && slices.ContainsFunc(faults.Spans(e.History), skewed)
 }
 
 // boundsTooSlow is why a run cannot be valid if withExceptionsInTime has given up.

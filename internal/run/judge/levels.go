@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/replication"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/run/judge/paths"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads"
 )
@@ -72,7 +73,7 @@ func survey(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.R
 		c.Lost.Verdict, c.Lost.Count = checker.Invalid, reported
 	}
 	if w.Data == consistency.Cache {
-		if n := e.undoneInCache(ctx, res.Rollbacks); n > c.Lost.Count {
+		if n := e.undoneInCache(ctx, res); n > c.Lost.Count {
 			c.Lost.Verdict, c.Lost.Count = checker.Invalid, n
 		}
 	}
@@ -86,8 +87,13 @@ func survey(ctx context.Context, w workloads.Workload, e Evidence, res *rundir.R
 
 // undoneInCache counts the writes that a get has missed after a fail-over or crash that can have undone them. The final
 // reads show few of them, since later writes replace the entries.
-func (e Evidence) undoneInCache(ctx context.Context, rollbacks []replication.Rollback) (n int) {
-	if len(rollbacks) == 0 {
+// If no node may lag, any fail-over between the acknowledgement and the get counts.
+func (e Evidence) undoneInCache(ctx context.Context, res *rundir.Results) (n int) {
+	rollbacks, failovers := res.Rollbacks, e.Failovers
+	if e.Test.Promise.Documented.Model != consistency.Linearizable || res.Verdict != checker.Invalid {
+		failovers = nil
+	}
+	if len(rollbacks)+len(failovers) == 0 {
 		return 0
 	}
 	o := caches.Options{Earliest: e.Test.Promise.NotEarly, Tolerance: e.Test.Promise.Tolerance}
@@ -95,7 +101,14 @@ func (e Evidence) undoneInCache(ctx context.Context, rollbacks []replication.Rol
 		undoes := func(r replication.Rollback) bool {
 			return rollback.Undoes(r, e.History, write) && r.At < e.History.Return(get)
 		}
-		if slices.ContainsFunc(rollbacks, undoes) {
+		since := e.History.Return(write)
+		for _, f := range res.Faults { // a leader that is cut off can go on after the fail-over
+			if f.Start < since && since < f.End && slices.Equal(f.Targets, []string{e.History.Server(write)}) {
+				since = f.Start
+			}
+		}
+		isBetween := func(f paths.Line) bool { return since < f.At && f.At < e.History.Return(get) }
+		if slices.ContainsFunc(rollbacks, undoes) || slices.ContainsFunc(failovers, isBetween) {
 			n++
 		}
 	}

@@ -133,7 +133,7 @@ func (j *judgement) judgeAnomalies() {
 	loss, allowed := &j.row.Loss, j.subject.Tolerance.Loss
 	loss.Writes = set.Totals["lost"].Count
 	if loss.Writes > 0 {
-		j.note("%s", loss.sentence())
+		j.note("%s", loss.sentence(max(loss.Writes, j.results.Violations()["lost-write"].Count)))
 	}
 	for _, risk := range risksIn(j.results) {
 		switch risk.Damage {
@@ -154,11 +154,12 @@ func (j *judgement) judgeAnomalies() {
 	}
 }
 
-func (l Loss) sentence() string {
+// sentence describes the loss of the workload set. inAll counts the lost writes of all workloads.
+func (l Loss) sentence(inAll int) string {
 	if l.HasOldest {
-		return fmt.Sprintf("The run lost %s, among them its oldest, so nothing limits this loss.", phrase.Plural(l.Writes, "write"))
+		return fmt.Sprintf("The run lost %s, among them its oldest, so nothing limits this loss.", phrase.Plural(inAll, "write"))
 	}
-	return fmt.Sprintf("One fault lost up to %s of writes. The whole run lost %s.", seconds(l.Time), phrase.Plural(l.Writes, "write"))
+	return fmt.Sprintf("One fault lost up to %s of writes. The whole run lost %s.", seconds(l.Time), phrase.Plural(inAll, "write"))
 }
 
 // gapOf says why the run of one workload could have missed an anomaly, or "". If nobody served while a node was away,

@@ -182,6 +182,18 @@ func TestALossIsMeasuredInSecondsOfWritesForEachFault(t *testing.T) {
 	}
 }
 
+func TestTheLossOfAWholeRunIncludesEachWorkload(t *testing.T) {
+	r := showing("set", "lost", unsynced())
+	r.Workloads[0].Totals = map[string]checker.Total{"lost": {Count: 266}}
+	r.Totals = map[string]checker.Total{"lost": {Count: 266}, "lost-write": {Count: 88}}
+	loses := func(at float64, _ int) (string, bool) { return "n1", 5 <= at && at < 6 }
+	writes := writesOf(t, 10*time.Second, loses, injected("disk", 6*time.Second, 7*time.Second, "n1")...)
+	row := situationOf(t, three(0), conffile.PowerCut).judge(r, nil, writes, silence)
+	if !slices.Contains(row.Notes, "One fault lost up to 1 s of writes. The whole run lost 354 writes.") {
+		t.Errorf("got %q", row.Notes)
+	}
+}
+
 func TestTheLimitOnLossesCoversNoBug(t *testing.T) {
 	s := three(0)
 	s.Tolerance.Loss = time.Minute

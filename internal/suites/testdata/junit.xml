@@ -12,11 +12,11 @@
       <system-out>FAIL seed 388671167004901 valid runs/x&#xA;</system-out>
     </testcase>
     <testcase name="alarm" classname="faultline.outcomes" time="1.000">
-      <failure message="raft returned stale data. The run has 1 stale read." type="unexpected">raft returned stale data. The run has 1 stale read.&#xA;Stale read: &lt;script&gt;&#xA;Violated rule: “After a value was acknowledged or read, no later read returns an older value.”&#xA;Next step: Fix the bug or report it; `faultline shrink` finds out what it needs. `faultline list anomalies stale-read` explains the usual causes.&#xA;Repeat: faultline run --bug &#39;&lt;script&gt;&#39; --seed 7105155505416713&#xA;Report: runs/x/index.html&#xA;</failure>
+      <failure message="raft returned stale data. The run has 1 stale read." type="unexpected">raft returned stale data. The run has 1 stale read.&#xA;Stale read: &lt;script&gt;&#xA;Violated rule: “After a value was acknowledged or read, no later read returns an older value.”&#xA;Next step: Fix the bug or report it. `faultline shrink RUN`, with the folder of this run, finds out what it needs. `faultline list anomalies stale-read` explains the usual causes.&#xA;Repeat: faultline run --bug &#39;&lt;script&gt;&#39; --seed 7105155505416713&#xA;Report: runs/x/index.html&#xA;</failure>
       <system-out>FAIL seed 7105155505416713 invalid runs/x&#xA;</system-out>
     </testcase>
     <testcase name="undecided" classname="faultline.outcomes" time="1.000">
-      <error message="Inconclusive for raft: nothing succeeded." type="unknown">Inconclusive for raft: nothing succeeded.&#xA;Next step: This run proves nothing. If the machine was busy, repeat the run on an idle one.&#xA;Repeat: faultline run --bug unknown --seed 2634813338487361&#xA;Report: runs/x/index.html&#xA;</error>
+      <error message="Inconclusive for raft: nothing succeeded." type="unknown">Inconclusive for raft: nothing succeeded.&#xA;Next step: This run proves nothing.&#xA;Repeat: faultline run --bug unknown --seed 2634813338487361&#xA;Report: runs/x/index.html&#xA;</error>
       <system-out>UNKNOWN seed 2634813338487361 unknown runs/x&#xA;</system-out>
     </testcase>
     <testcase name="broken" classname="faultline.outcomes" time="1.000">

@@ -48,6 +48,7 @@ func findBug(t *testing.T, b clients.Bug) {
 			phrasetest.Check(t, a.Explain)
 		}
 		reportcheck.Run(t, run.Folder)
+		checkFigures(t, run.Folder)
 		found := run.AnomalyCounts()
 		expected := append([]string{"election-safety", "log-matching", "leader-completeness", "state-machine-safety", "durability", "unsafe-lease", "version-conflict", "version-regression"}, b.Expects...)
 		if !slices.ContainsFunc(expected, func(n string) bool { return found[n] > 0 }) {

@@ -14,6 +14,8 @@ import (
 	"github.com/faultline-dev/faultline/internal/tests/reportcheck"
 	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
+	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 // unpacked returns a folder with the content of an archive in testdata.
@@ -41,7 +43,7 @@ func TestReportsOfRealFindings(t *testing.T) {
 			"from its log on disk", "n1 begins to get a DIFF", "! n1 (follower) answers that k4 does not contain 6.",
 		},
 		"zookeeper-uncommitted-write": {
-			"ZooKeeper 3.9.6 left n3 with other data than the other nodes.", "“remove 2” on k2 to n3 (leader, cut off)",
+			"ZooKeeper 3.9.6 left its nodes with different data.", "“remove 2” on k2 to n3 (leader, cut off)",
 			"n3 truncates its log", "  n1 (follower) answers that k2 contains 2.", "! n3 (follower) answers",
 		},
 		"redis-failover": {
@@ -53,7 +55,7 @@ func TestReportsOfRealFindings(t *testing.T) {
 			"  Client 3 has read 2", "! Client 4 has read 2",
 		},
 		"etcd-stale-read": {
-			"etcd 3.6.16 returned stale data on n3.", "acknowledges cas 12 → 18", "! n3 (follower, cut off) answers",
+			"etcd 3.6.16 returned stale data.", "acknowledges cas 12 → 18", "! n3 (follower, cut off) answers",
 		},
 	} {
 		got := reportcheck.Run(t, filepath.Join(dir, name)).String()
@@ -61,6 +63,25 @@ func TestReportsOfRealFindings(t *testing.T) {
 			if !strings.Contains(got, text) {
 				t.Errorf("%s: no %q in\n%s", name, text, got)
 			}
+		}
+	}
+}
+
+// The stored results of these runs describe only some anomalies. A new check finds the nodes of all.
+func TestANewCheckNamesTheNodesOfRealFindings(t *testing.T) {
+	t.Parallel()
+	dir := unpacked(t, "findings.zip")
+	for name, want := range map[string]string{
+		"zookeeper-uncommitted-write": "ZooKeeper 3.9.6 left n3 with other data than the other nodes.",
+		"etcd-stale-read":             "etcd 3.6.16 returned stale data on n3.",
+	} {
+		folder, err := rundir.Open(filepath.Join(dir, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, _, err := testlab.Lab().Check(t.Context(), folder, rundir.CheckBudget{}, "")
+		if got, _ := reports.Headline(r); err != nil || got != want {
+			t.Errorf("%s: got %q, %v", name, got, err)
 		}
 	}
 }

@@ -149,9 +149,7 @@ func (t *teller) addFault(f fault) {
 	}
 	if f.to != history.Forever {
 		fact.Until = f.to
-		if e.until != "" {
-			fact.Text += e.until + Clock(f.to)
-		}
+		fact.Text += f.endWords()
 	}
 	fact.Text += "."
 	if slices.ContainsFunc(t.context, fact.repeats) {
@@ -165,6 +163,22 @@ func (t *teller) addFault(f fault) {
 		fact.Source += "; " + rundir.PlanFile + ", step " + name(f.ID)
 	}
 	t.context = append(t.context, fact)
+}
+
+// quickRestart is the longest restart that a story tells as one moment.
+const quickRestart = time.Second
+
+// endWords returns the end of the sentence about a fault that was reverted. Nodes come back at some time during their restart.
+func (f *fault) endWords() string {
+	switch done := f.events[len(f.events)-1].Time; {
+	case f.effect.until == "":
+		return ""
+	case f.effect.state == Down && !f.Reverted:
+		return ". The restart begins at " + Clock(f.to)
+	case f.effect.state == Down && done-f.to > quickRestart:
+		return ". The restart lasts from " + Clock(f.to) + " to " + Clock(done)
+	}
+	return f.effect.until + Clock(f.to)
 }
 
 // repeats reports whether a fault changes nothing, since an earlier one has the same effect for as long. A round cuts

@@ -26,6 +26,10 @@ func (t *teller) shared() []string {
 	}
 	change := func(c course.Course) int { return c.Change }
 	wrong := func(c course.Course) int { return c.Wrong }
+	var node []string
+	if t.HasOneNode {
+		node = t.unusual(wrong, "the wrong answer comes from %s", t.nodeWords)
+	}
 	all := slices.Concat(
 		t.pastClause(),
 		t.inEach(t.keyClauses),
@@ -34,7 +38,7 @@ func (t *teller) shared() []string {
 		t.unusual(wrong, "the wrong answer is asked for %s", formWords),
 		t.sharedWays(),
 		firstOf(t.inEach(t.faultClauses), 1),
-		t.unusual(wrong, "the wrong answer comes from %s", t.nodeWords),
+		node,
 		t.unusual(wrong, "the node that answers is %s", t.roleWords),
 	)
 	return all[:min(len(all), maxShared)]

@@ -27,6 +27,8 @@ type Input struct {
 	Witness []Op
 	// Peers are the courses of the run's anomalies of the same kind, including this one.
 	Peers []course.Course
+	// HasOneNode is set if one node has given all wrong answers of that kind. The peers are only examples of them.
+	HasOneNode bool
 	// Experiments says what the anomaly needs. It is empty unless the anomaly was examined.
 	Experiments experiments.Summary
 	// Versions is set if the anomaly is about the versions of the operations.

@@ -5,6 +5,7 @@ package classify
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -35,8 +36,12 @@ func (r Run) Anomalies(ctx context.Context, res *rundir.Results) error {
 	moveTypicalFirst(res.Anomalies, r.History)
 	about.Explain(res, r.History, r.Failovers)
 	remaining, err := r.remaining(ctx, res)
+	var all []rundir.Anomaly
+	isFew := res.Found() <= maxLocating/max(1, r.History.Len())
 	if slices.ContainsFunc(res.Classes, unexamined) || len(remaining) > 0 {
-		r.examineAll(ctx, about, res, remaining)
+		all = r.examineAll(ctx, about, res, remaining)
+	} else if isFew && hasUndescribed(res) {
+		all = r.describeAll(ctx, *res).Anomalies
 	}
 	if traits.OfWorkload(r.Test.Workload).Scheduled {
 		r.blameOperations(res)
@@ -45,7 +50,34 @@ func (r Run) Anomalies(ctx context.Context, res *rundir.Results) error {
 	}
 	sortByClass(res)
 	res.Locate(r.History)
+	if all == nil {
+		all = res.Anomalies
+	}
+	if isFew {
+		res.LocateAll(all, r.History)
+	}
 	return err
+}
+
+// maxLocating limits the anomalies of a run times its operations, since finding the node of an anomaly can take a pass
+// over the history. That is about a second. The reports of a larger run name no nodes.
+const maxLocating = 1 << 28
+
+func hasUndescribed(res *rundir.Results) bool {
+	described := map[string]int{}
+	for _, a := range res.Anomalies {
+		described[a.Name]++
+	}
+	return !maps.Equal(described, res.AnomalyCounts())
+}
+
+// describeAll checks the history again, and returns results that describe every anomaly.
+func (r Run) describeAll(ctx context.Context, res rundir.Results) rundir.Results {
+	res.Anomalies = slices.Clone(res.Anomalies)
+	for _, again := range r.Check(examples.WithAll(ctx), r.Test.Promise) {
+		replaceExamples(&res, again)
+	}
+	return res
 }
 
 func unexamined(c rundir.ClassCount) bool { return c.Class == anomaly.Unexamined }
@@ -57,14 +89,10 @@ func sortByClass(res *rundir.Results) {
 	})
 }
 
-// examineAll checks the history again with every anomaly described, so that documented ones cannot hide a bug
-// behind them. The results keep their examples, and get some of each class that they lacked.
-func (r Run) examineAll(ctx context.Context, about rundir.About, res *rundir.Results, remaining []checker.Anomaly) {
-	all := *res
-	all.Anomalies = slices.Clone(res.Anomalies)
-	for _, again := range r.Check(examples.WithAll(ctx), r.Test.Promise) {
-		replaceExamples(&all, again)
-	}
+// examineAll classifies and returns every anomaly, so that documented ones cannot hide a bug behind them.
+// The results keep their examples, and get some of each class that they lacked.
+func (r Run) examineAll(ctx context.Context, about rundir.About, res *rundir.Results, remaining []checker.Anomaly) []rundir.Anomaly {
+	all := r.describeAll(ctx, *res)
 	addRemaining(&all, remaining)
 	about.Explain(&all, r.History, r.Failovers)
 	adoptClasses(res, all)
@@ -83,6 +111,7 @@ func (r Run) examineAll(ctx context.Context, about rundir.About, res *rundir.Res
 			res.Anomalies = append(res.Anomalies, a)
 		}
 	}
+	return all.Anomalies
 }
 
 // replaceExamples replaces the examples of one checker by those of a new result. A check that has reached its
