@@ -7,6 +7,7 @@ import (
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -32,6 +33,13 @@ func notExercised(r rundir.Results) string {
 		text += " faultline hunt --client tries every fault at every request of the program."
 	}
 	return text
+}
+
+// Unexercised returns the limit of several runs whose paths have these counts together.
+func Unexercised(paths []rundir.PathCount) render.Statements {
+	var l statementList
+	l.add(render.Untested, render.Limit, notExercised(rundir.Results{Verdict: checker.Valid, Paths: paths}))
+	return l.all
 }
 
 // pathFacts returns the count of each path.

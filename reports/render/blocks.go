@@ -199,6 +199,8 @@ type Section struct {
 	Body  Document
 	// Folded lets a page and Markdown show only the title until the reader opens the section.
 	Folded bool
+	// ID lets links lead to a section with a Word.
+	ID string
 }
 
 func (x Section) lines(s Screen) []string {
@@ -234,6 +236,9 @@ func (x Section) html() string {
 		return ""
 	case x.Word == "" && !x.Folded:
 		return element("h3", ` class="title"`, escapeHTML(phrase.Capital(x.Title))) + body
+	}
+	if x.ID != "" {
+		open += ` id="` + html.EscapeString(x.ID) + `"`
 	}
 	title := element("summary", "", join(" ", badge(x.Tone, x.Word), escapeHTML(x.Title)))
 	return element("details", ` class="card section"`+open, title+body)

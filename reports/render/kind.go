@@ -36,6 +36,8 @@ const (
 
 // The kinds that can limit a verdict.
 const (
+	// Coverage says what a hunt has not tested.
+	Coverage      Kind = "Coverage"
 	AllowedLoss   Kind = "Allowed losses"
 	BeyondPromise Kind = "Beyond the promise"
 	Doubt         Kind = "Caution"
@@ -54,7 +56,7 @@ func kinds() []Kind {
 	return []Kind{
 		Explanation, InCommon, CrashState, Rule, Divergence, Consequences, PowerCuts, Cause, Suspicion, PlantedBug, Level, WhyReal,
 		Meaning, Work, Settings, ClientErrors, Consistency, Promise, Documentation,
-		AllowedLoss, BeyondPromise, Doubt, Thin, Overload, Outage, Warning, Note, Untested, LeftOut,
+		Coverage, AllowedLoss, BeyondPromise, Doubt, Thin, Overload, Outage, Warning, Note, Untested, LeftOut,
 		Porcupine, NextStep,
 	}
 }
@@ -64,5 +66,5 @@ func (k Kind) position() int { return slices.Index(kinds(), k) }
 // hasLabel reports whether text and Markdown begin a statement with its kind. The other kinds name their subject
 // themselves.
 func (k Kind) hasLabel() bool {
-	return !slices.Contains([]Kind{Explanation, InCommon, PowerCuts, Work, Promise, Porcupine, Overload, AllowedLoss}, k)
+	return !slices.Contains([]Kind{Explanation, InCommon, PowerCuts, Work, Promise, Porcupine, Overload, AllowedLoss, Coverage}, k)
 }

@@ -110,7 +110,7 @@ func withoutNotes(rows [][]Cell) (bare [][]Cell, notes []Document) {
 // wrapped returns the text and the notes of a cell in lines. Those with a long word are wider than the columns.
 func (c Cell) wrapped(columns int) []string {
 	lines := []string{clean(c.Text)}
-	if width(lines[0]) > columns {
+	if width(lines[0]) > columns && !c.Badge {
 		lines = wrap(c.Text, columns)
 	}
 	for _, note := range c.Notes {

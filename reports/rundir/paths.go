@@ -1,6 +1,7 @@
 package rundir
 
 import (
+	"slices"
 	"time"
 )
 
@@ -38,6 +39,21 @@ type PathCount struct {
 	// Never is the sentence for a count of 0, such as "no snapshot was sent".
 	Never string `json:"never"`
 }
+
+// SumPaths returns the counts of several runs together.
+func SumPaths(runs ...[]PathCount) (sum []PathCount) {
+	for _, p := range slices.Concat(runs...) {
+		if i := slices.IndexFunc(sum, func(x PathCount) bool { return x.Name == p.Name }); i >= 0 {
+			sum[i].Count += p.Count
+		} else if len(sum) < pathsMax {
+			sum = append(sum, p)
+		}
+	}
+	return sum
+}
+
+// pathsMax is far more than a system has. It bounds the work for files from elsewhere.
+const pathsMax = 100
 
 // PathCounts returns the counts of r.Paths by name. If a name is missing, nothing is known about
 // this path.

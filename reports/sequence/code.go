@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/clients/wire/source"
-	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -58,7 +58,8 @@ func statementsOf(all []rundir.Exchange) (lines []string) {
 		if decisive(e) && !seen[e.Whole] {
 			seen[e.Whole] = true
 			lines = append(lines, fmt.Sprintf("%s's request at %.3f s in full:", e.Client, e.At.Seconds()))
-			lines = append(lines, phrase.Wrap(plain.Clip(e.Whole, statementMax), statementWidth)...)
+			whole := render.Document{render.Paragraph(plain.Clip(e.Whole, statementMax))}
+			lines = append(lines, whole.Lines(render.Screen{Width: statementWidth})...)
 		}
 	}
 	return lines

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -127,6 +128,11 @@ func describe(e rundir.Exchange) (kind, string) {
 		return push, e.Reply
 	}
 	return note, ""
+}
+
+// Figure returns the diagram for any output.
+func Figure(all []rundir.Exchange) render.Figure {
+	return render.Figure{Code: Lines(all), Page: HTML(all)}
 }
 
 // Lines returns the diagram for a terminal.
