@@ -90,7 +90,7 @@ func reportHunt(tb testing.TB, result faultline.Hunt, repeat string) {
 	must(tb, result.WriteText(&printed))
 	passed := result.Conclusion.ExitCode == 0
 	for line := range strings.Lines(printed.String()) {
-		isDeleted := passed && !gotest.KeepsPasses() && strings.Contains(line, result.Folder)
+		isDeleted := passed && !gotest.KeepsPasses() && strings.Contains(line, ": "+result.Folder)
 		if !isDeleted {
 			text.WriteString(withoutFlags(line))
 		}

@@ -44,6 +44,9 @@ const nothingSucceeds = "!"
 // nodesDiffer stands for those of a run whose rounds have ended because its nodes differed.
 const nodesDiffer = "~"
 
+// warned stands for those of a valid run whose line of the log is a warning.
+const warned = "^"
+
 // unprivileged is an image with which runs with disk faults are refused.
 const unprivileged = "unprivileged"
 
@@ -116,6 +119,9 @@ func store(f *rundir.Folder, j job.Job, shown string, runs int) (runner.Outcome,
 	}
 	if names == nothingSucceeds {
 		results.Ops.Total, results.Ops.OK, names = 100, 0, noVerdict
+	}
+	if names == warned {
+		results.Warnings, names = []string{explain}, ""
 	}
 	if names == nodesDiffer {
 		const why = "connected nodes kept returning different data"

@@ -1,18 +1,17 @@
 package hunt
 
 import (
+	"cmp"
 	_ "embed"
 	"html/template"
 	"io"
-	"path/filepath"
-	"strings"
 
-	"github.com/faultline-dev/faultline/internal/explain/findings"
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/hunt/crash"
 	"github.com/faultline-dev/faultline/internal/hunt/random"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/lone"
-	"github.com/faultline-dev/faultline/reports/sequence"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 //go:embed page.html.tmpl
@@ -22,32 +21,18 @@ const pageFile = "index.html"
 
 // WriteHTML writes a page that is to be stored in the folder dir.
 func (s Summary) WriteHTML(w io.Writer, dir string) error {
-	link := func(folder, file string) string {
-		return "./" + filepath.ToSlash(findings.Relative(dir, filepath.Join(folder, file)))
-	}
-	functions := template.FuncMap{"link": link, "diagram": sequence.HTML, "spans": spans}
-	t, err := template.New("hunt").Funcs(functions).Parse(pageTemplate + random.Page + crash.Page)
+	v := s.view()
+	v.full, v.pageDir = true, cmp.Or(dir, ".")
+	t, err := template.New("hunt").Funcs(template.FuncMap{"link": v.link}).Parse(pageTemplate + random.Page + crash.Page)
 	if err != nil {
 		return err
 	}
-	style := template.CSS(reports.Style()) //nolint:gosec // our own file
-	return t.Execute(w, map[string]any{"S": s.view(), "Style": style, "Script": lone.Script(dir), "Source": lone.Source()})
-}
-
-// A span is a part of a text.
-type span struct {
-	Text string
-	Code bool
-}
-
-// spans splits a text at its pairs of backticks.
-func spans(text string) (all []span) {
-	parts := strings.Split(text, "`")
-	if len(parts)%2 == 0 { // a value has a backtick of its own
-		return []span{{Text: text}}
+	head := render.Document{v.verdict(), v.next()}
+	if s.Verdict != checker.Invalid {
+		head = render.Document{v.verdict(), render.List(s.Conclusion.Missing), v.next()}
 	}
-	for i, part := range parts {
-		all = append(all, span{part, i%2 == 1})
-	}
-	return all
+	return t.Execute(w, map[string]any{
+		"S": s, "Head": head.HTML(), "Body": render.Document{v.tables(), v.findings(), v.examples(), v.reach()}.HTML(),
+		"Style": template.CSS(reports.Style()), "Script": lone.Script(dir), "Source": lone.Source(), //nolint:gosec // our own file
+	})
 }

@@ -177,11 +177,3 @@ func (h *hunt) noteGaps() error {
 	}
 	return h.core.Note(findings.Case{Case: verdict.Case{Search: "preflight", Outcome: verdict.Passed, Gaps: gaps}})
 }
-
-// preflightGaps returns a sentence for each experiment that has failed, or was left out.
-func preflightGaps(p *rundir.Preflight) (lines []string) {
-	for _, e := range p.Gaps() {
-		lines = append(lines, fmt.Sprintf("Preflight, %s: %v.", e.Name, e))
-	}
-	return lines
-}

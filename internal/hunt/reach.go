@@ -1,28 +1,33 @@
 package hunt
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline/internal/hunt/crash"
 	"github.com/faultline-dev/faultline/internal/hunt/random"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
+	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/render"
+	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
 // sections returns the parts of the summary that come from the searches.
 func (s Summary) sections() []search.Section {
 	runs := random.Reached{
 		Outcomes: s.Outcomes, Working: s.Working, Promises: s.Promises, Coverage: s.Coverage, Points: s.Points,
-		Paths: s.Paths, Spared: s.Spared, Unsurvived: s.Unsurvived, Rounds: s.Rounds, UntriedFaults: s.UntriedFaults,
+		Spared: s.Spared, Unsurvived: s.Unsurvived, Rounds: s.Rounds, UntriedFaults: s.UntriedFaults,
 	}
-	ofProgram := func(lines ...string) search.Section { return search.Section{Tried: lines, Untested: lines} }
 	switch {
 	case s.Operations != nil:
-		return []search.Section{ofProgram(s.Operations.Reach()...)}
-	case s.Program != nil: // the servers' paths say little about it
-		return []search.Section{ofProgram(s.Program.Reach()...), {Tried: []string{"Random runs: " + runs.Counts() + "."}}}
+		work, untested := s.Operations.Reach()
+		return []search.Section{{Work: work, Untested: untested}}
+	case s.Program != nil: // its table of situations says more than the coverage of its random runs
+		work, untested := s.Program.Reach()
+		return []search.Section{{Work: work, Untested: untested, Tried: []string{"Random runs: " + runs.Counts() + "."}}}
 	case s.Untried != "":
-		return []search.Section{ofProgram("Not tried: the program's requests one by one; " + s.Untried + "."), runs.Section()}
+		return []search.Section{runs.Section(), {Gaps: []string{"the program's requests one by one (" + s.Untried + ")"}}}
 	case s.Client != "" && s.Crashes == nil:
 		return []search.Section{runs.Section()}
 	}
@@ -30,34 +35,44 @@ func (s Summary) sections() []search.Section {
 	return []search.Section{runs.Section(), crash.Section(s.Crashes, s.NoCrashes)}
 }
 
-// Reach returns sentences on what the hunt has tested, and what not.
-func (s Summary) Reach() []string {
-	lines := slices.Concat(s.Conclusion.Sightings, s.Conclusion.Missing)
+// Reach returns further sentences on what the hunt has tried.
+func (s Summary) Reach() (lines []string) {
 	for _, section := range s.sections() {
 		lines = append(lines, section.Tried...)
 	}
-	return slices.Concat(lines, preflightGaps(s.Preflight), s.reminders())
-}
-
-// untested says in a few sentences what the hunt has not tested. Reach has the details.
-func (s Summary) untested() []string {
-	var gaps, lines []string
-	for _, section := range s.sections() {
-		gaps, lines = append(gaps, section.Gaps...), append(lines, section.Untested...)
-	}
-	if len(gaps) > 0 {
-		lines = slices.Insert(lines, 0, "Not tested: "+strings.Join(gaps, "; ")+".")
-	}
-	return slices.Concat(s.Conclusion.Sightings, s.Conclusion.Missing, lines, preflightGaps(s.Preflight), s.reminders())
-}
-
-func (s Summary) reminders() (lines []string) {
-	lines = slices.Clone(s.Warnings)
-	for _, a := range s.Unseen {
-		lines = append(lines, "The file of --known also accepts a finding that this hunt has not seen: "+a.String()+".")
-	}
-	if s.Interrupted && s.Folder != "" {
-		lines = append(lines, "--resume continues the hunt.")
-	}
 	return lines
+}
+
+// limits returns what the hunt itself has left untested or doubtful, and the limits of its runs.
+func (s Summary) limits(ofRuns render.Tally) (all render.Statements) {
+	add := func(kind render.Kind, texts ...string) {
+		for _, text := range texts {
+			all = append(all, render.Statement{Kind: kind, Rank: render.Limit, Text: text})
+		}
+	}
+	add(render.Coverage, slices.Concat(s.Conclusion.Sightings, s.Conclusion.Missing)...)
+	var gaps, untested []string
+	for _, row := range s.shownRows() {
+		if row.Answer == verdict.NotTested {
+			gaps = append(gaps, strings.TrimSuffix(row.Name+" ("+row.Detail+")", " ()"))
+		}
+	}
+	for _, section := range s.sections() {
+		gaps, untested = append(gaps, section.Gaps...), append(untested, section.Untested...)
+	}
+	if gaps != nil {
+		add(render.Coverage, "Not tested: "+strings.Join(gaps, "; ")+".")
+	}
+	add(render.Coverage, untested...)
+	for _, e := range s.Preflight.Gaps() {
+		add(render.Coverage, fmt.Sprintf("Preflight, %s: %v.", e.Name, e))
+	}
+	add(render.Warning, s.Warnings...)
+	for _, a := range s.Unseen {
+		add(render.Note, "The file of --known also accepts a finding that this hunt has not seen: "+a.String()+".")
+	}
+	if s.Program == nil { // its scenarios go through the paths that its random runs leave out
+		all = append(all, reports.Unexercised(s.Paths)...)
+	}
+	return append(all, ofRuns.Statements()...).Grouped()
 }

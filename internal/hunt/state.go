@@ -177,6 +177,6 @@ func (st *state) adopt(other *state, dir string) {
 	if st.program == nil {
 		st.program = other.program
 	} else if other.program != nil {
-		st.program = new(st.program.With(*other.program))
+		st.program.Runs += other.program.Runs // its guarantees follow from the cases
 	}
 }

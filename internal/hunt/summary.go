@@ -18,6 +18,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/hunt/schedules"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/judge"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
@@ -46,6 +47,8 @@ type Summary struct {
 	Unseen      []findings.Accepted `json:"unseen,omitempty"`
 	// Warnings has a sentence for each accepted finding that is too wide, and for a cache whose expiry was not checked.
 	Warnings []string `json:"warnings,omitempty"`
+	// Limits has all that limits the verdict: the gaps and warnings of the hunt, and those of its runs.
+	Limits render.Statements `json:"limits,omitempty"`
 	// Program says what a client program guarantees. If it is nil, Untried may say why.
 	Program *requests.Report `json:"program,omitempty"`
 	Untried string           `json:"untried,omitempty"`
@@ -129,6 +132,7 @@ func (st *state) summary(dir string) Summary {
 		s.table = onlyTable(*st.program)
 		s.Program = requests.Concluded(*st.program, s.Conclusion, found)
 	}
+	s.Limits = s.limits(r.Limits)
 	return s
 }
 

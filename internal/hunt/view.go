@@ -3,7 +3,6 @@ package hunt
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,10 +10,9 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/checker/cause/guarantee"
-	"github.com/faultline-dev/faultline/internal/base/citation"
-	"github.com/faultline-dev/faultline/internal/base/shell"
 	"github.com/faultline-dev/faultline/internal/explain/findings"
 	"github.com/faultline-dev/faultline/internal/hunt/requests"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
@@ -23,15 +21,11 @@ type view struct {
 	Summary
 
 	// All has the findings and the design limitations, those that fail the hunt first.
-	All        []shownFinding
-	Situations []situation
-	Untested   []string
-	// Next says what to do about the findings.
-	Next []step
+	All []shownFinding
+	// full is set for the page and JUnit, which have room for all details. pageDir is the folder of a page, or "".
+	full    bool
+	pageDir string
 }
-
-// A step is a sentence of advice. If it has Flags, they end it.
-type step struct{ Text, Flags string }
 
 // A shownFinding is a finding with the words for its row.
 type shownFinding struct {
@@ -43,37 +37,25 @@ type shownFinding struct {
 	Noun, Reference string
 }
 
-// A situation is a row of the table of a client program.
-type situation struct {
-	Name   string
-	Answer verdict.Answer
-	// Detail says what goes wrong, or why the situation was not tested. Fix is that of its worst finding.
-	Detail, Fix string
-}
-
 func (s Summary) view() view {
-	v := view{Summary: s, Untested: s.untested()}
+	v := view{Summary: s}
 	all := slices.Concat(s.Findings, s.Limitations)
 	slices.SortStableFunc(all, func(a, b findings.Finding) int { return cmp.Compare(listRank(a), listRank(b)) })
 	for _, f := range all {
 		v.All = append(v.All, s.show(f))
 	}
 	numberByFolders(v.All)
-	for _, row := range s.Conclusion.Rows {
-		if s.shows(row) {
-			v.Situations = append(v.Situations, v.situation(row))
-		}
-	}
-	v.Next = v.next()
 	return v
 }
 
-// shows reports whether the reports show a row of the Conclusion.
-func (s Summary) shows(row verdict.RowAnswer) bool {
-	if s.table != "" {
-		return row.Table == s.table
-	}
-	return row.Table != requests.Guarantees
+// shownRows returns the rows of the Conclusion that the reports of a client program show.
+func (s Summary) shownRows() []verdict.RowAnswer {
+	return slices.DeleteFunc(slices.Clone(s.Conclusion.Rows), func(row verdict.RowAnswer) bool {
+		if s.table != "" {
+			return row.Table != s.table
+		}
+		return row.Table == requests.Guarantees || s.Program == nil && s.Operations == nil
+	})
 }
 
 // listRank puts the findings that fail first, and those that neither ext4 nor XFS can show last.
@@ -121,25 +103,15 @@ func (s Summary) show(f findings.Finding) shownFinding {
 	return shown
 }
 
-func (v view) situation(row verdict.RowAnswer) situation {
-	s := situation{Name: row.Name, Answer: row.Answer, Detail: row.Detail}
-	var causes []string
-	worst := len(v.All)
-	for _, id := range row.Findings {
-		i := slices.IndexFunc(v.All, func(f shownFinding) bool { return f.Folder == id })
-		if i < 0 {
-			continue
-		}
-		f := v.All[i]
-		causes = append(causes, fmt.Sprintf("%s (#%s)", f.Title(), f.Number))
-		if i < worst {
-			worst, s.Fix = i, f.shortFix()
-		}
+// tone colours only a finding that fails the hunt.
+func (f shownFinding) tone() render.Tone {
+	switch {
+	case !f.Fails():
+		return render.Soft
+	case f.Class == anomaly.Bug:
+		return render.Bad
 	}
-	if causes != nil {
-		s.Detail = strings.Join(causes, ", ")
-	}
-	return s
+	return render.Unsure
 }
 
 // shortFix returns a sentence that says how to avoid the finding, or "".
@@ -149,12 +121,6 @@ func (f shownFinding) shortFix() string {
 	}
 	return f.Fix()
 }
-
-// Issue returns the address of the finding's known bug in its tracker, or "".
-func (f shownFinding) Issue() string { return citation.Issue(f.Signature.Bug) }
-
-// Sentence says what has happened in the finding's run.
-func (f shownFinding) Sentence() string { return sentence(f.Explain) }
 
 // sentence begins a text with a capital letter, unless it begins with a name such as n1, and ends it with a period.
 func sentence(text string) string {
@@ -166,37 +132,6 @@ func sentence(text string) string {
 		text += "."
 	}
 	return text
-}
-
-// next says what to do about the findings that fail the hunt.
-func (v view) next() (steps []step) {
-	failing := map[anomaly.Class]int{}
-	for _, f := range v.All {
-		if f.Fails() {
-			failing[f.Class]++
-		}
-	}
-	known := "--known " + shell.Join(filepath.Join(cmp.Or(v.Folder, "HUNT"), findings.KnownFile))
-	switch {
-	case failing[anomaly.Bug] > 0 && v.Client != "":
-		steps = append(steps, step{Text: "Each bug has a command that repeats it. To check a fix, hunt again."})
-	case failing[anomaly.Bug] > 0:
-		steps = append(steps,
-			step{Text: "Each bug comes with the draft of a report for the maintainers."},
-			step{"To fail only for other bugs, add", known})
-	case failing[anomaly.Documented] > 0:
-		steps = append(steps,
-			step{Text: "A design limitation is no bug in your code: all code of this design fails in that situation."},
-			step{"To accept that, add", known},
-			step{Text: "For CI, commit a copy of that file beside your code."})
-	}
-	if failing[anomaly.KnownBug] > 0 {
-		if slices.ContainsFunc(v.All, func(f shownFinding) bool { return f.Fails() && f.Fixed != "" }) {
-			steps = append(steps, step{Text: "An upgrade avoids the known bugs that have a fix."})
-		}
-		steps = append(steps, step{"To fail only for bugs that are not known, add", "--ignore-known-bugs"})
-	}
-	return steps
 }
 
 // Word returns the verdict for a reader. With accepted findings, the system is not correct.

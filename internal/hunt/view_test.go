@@ -33,7 +33,7 @@ func TestTenFindingsBeginWithATableThatFitsATerminal(t *testing.T) {
 		t.Fatalf("%v: %q", err, signatures(s))
 	}
 
-	table := strings.Split(strings.Split(text.String(), "\n\n")[1], "\n")
+	table := strings.Split(strings.Split(text.String(), "\n\n")[1], "\n")[1:]
 	var numbers, folders []string
 	for _, line := range table[1:] {
 		if utf8.RuneCountInString(line) > 100 {

@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/history/traits"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
@@ -43,21 +44,48 @@ func (f Finding) Title() string {
 	return title
 }
 
-// Requires says in a few words what the finding needs in order to show.
+// Requires says in a few words what the finding needs in order to show. A fault counts as needed only if runs without
+// it have not shown the finding. Otherwise the text says only what was seen.
 func (f Finding) Requires() string {
+	var needed, spared []string
+	for _, n := range f.Needs {
+		if n.Answer == Necessary && len(n.Faults) > 0 && !isSuperseded(n, f.Needs) {
+			needed = append(needed, n.Words())
+		} else if n.Answer == Unnecessary {
+			spared = append(spared, n.Faults...)
+		}
+	}
+	before := f.Signature.Faults
+	if len(before) == 0 { // it leaves out maintenance
+		before = WithoutImplied(f.Present)
+	}
+	seen := lists.Lacking(spared, before)
 	switch s := f.Signature; {
 	case s.Limitation != "":
 		return guarantee.LimitationNamed(s.Limitation).Needs
+	case f.Scenario != nil && f.NeverRepeated(): // its faults may not be the cause
+		return "not known"
 	case f.Scenario != nil && f.Scenario.Needs != "":
 		return f.Scenario.Needs
 	case s.Operation != "":
 		return "a fault in " + s.Operation
-	case len(s.Faults) == 0 || f.ShrunkInRun() && len(f.Commands) > 0:
+	case f.Crash != nil: // the milder states at its point are good
+		return kindsInWords(s.Faults)
+	case needed != nil:
+		return phrase.List(needed)
+	case len(seen) > 0:
+		return "seen after " + kindsInWords(seen)
+	case len(before) > 0, f.Scenario != nil, f.Guarantee != "": // its runs have had other faults, which are not recorded
+		return "not known"
+	case spared != nil:
 		return "no fault"
-	case f.Crash == nil && len(f.Needs) == 0: // no replay has tested that
-		return "seen after " + kindsInWords(s.Faults)
 	}
-	return kindsInWords(f.Signature.Faults)
+	return "seen without a fault"
+}
+
+// NeverRepeated reports whether replays could have shown the finding, and none has.
+func (f Finding) NeverRepeated() bool {
+	return f.Replays.Shown == 0 && f.Replays.Tries > f.Replays.Unknown
 }
 
 // Fix says how to avoid a design limitation, or a bug that a scenario has shown. Otherwise it returns "".
@@ -93,28 +121,28 @@ func (f Finding) Evidence() string {
 	return fmt.Sprintf("first after %v, in %s", f.After.Round(time.Second), phrase.Plural(f.Runs, noun))
 }
 
-// Facts returns sentences on the finding's signature, rate and needs, on other versions, and on its power cuts.
-func (f Finding) Facts() []string { return append(f.ReplayFacts(), f.PowerCutLines()...) }
+// Facts returns the Measurements and the Conditions.
+func (f Finding) Facts() []string { return append(f.Measurements(), f.Conditions()...) }
 
-// PowerCutLines returns a sentence on the file system that the finding's live power cuts need, or nil.
-func (f Finding) PowerCutLines() []string {
-	if f.PowerCutsNeed == "" {
-		return nil
-	}
-	return []string{evidence.PowerCutSentence(f.PowerCutsNeed)}
-}
-
-// ReplayFacts is like Facts, without the power cuts.
-func (f Finding) ReplayFacts() []string {
+// Measurements returns sentences on the finding's signature and rate.
+func (f Finding) Measurements() []string {
 	lines := []string{"Signature: " + f.Signature.String() + ".", "Rate: " + f.rates() + "."}
 	if f.Signature.Bug != "" { // the result has named it
-		lines = lines[1:]
+		return lines[1:]
 	}
+	return lines
+}
+
+// Conditions returns sentences on what the finding needs, on other versions, and on its power cuts.
+func (f Finding) Conditions() (lines []string) {
 	if f.Crash == nil { // its story says what it needs
-		lines = append(lines, f.Necessities()...)
+		lines = f.Necessities()
 	}
 	if len(f.Against) > 0 {
 		lines = append(lines, "Other versions: "+strings.Join(OnOthers(f.Against), "; ")+".")
+	}
+	if f.PowerCutsNeed != "" {
+		lines = append(lines, evidence.PowerCutSentence(f.PowerCutsNeed))
 	}
 	return lines
 }

@@ -91,8 +91,8 @@ type Scenario struct {
 	Exchanges []rundir.Exchange `json:"exchanges"`
 	// Damage is a sentence that names the request that has done the damage. It is "" if the run leaves a doubt.
 	Damage string `json:"damage,omitempty"`
-	// Needs is set for a program's own operations. It says in a few words what the anomaly needs, such as "two
-	// clients".
+	// Needs says in a few words what the anomaly needs, such as "two clients". It is "" for a fault at a request of
+	// a lock or cache.
 	Needs string `json:"needs,omitempty"`
 	// Fix says how to avoid a bug.
 	Fix string `json:"fix,omitempty"`

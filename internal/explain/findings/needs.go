@@ -100,7 +100,7 @@ func either(words []string) string {
 
 // Necessities returns sentences on the faults and settings that the finding needs.
 func (f Finding) Necessities() (lines []string) {
-	if len(f.Present) == 0 && f.Guarantee == "" {
+	if len(f.Present)+len(f.Signature.Faults) == 0 && f.Guarantee == "" && f.Scenario == nil {
 		lines = append(lines, "It has shown before any fault, or without one.")
 	}
 	return append(lines, Claims(f.Needs)...)

@@ -29,3 +29,35 @@ func TestClaimsDoNotContradictEachOther(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestOnlyRunsWithoutAFaultShowWhetherItIsNeeded(t *testing.T) {
+	after := func(kind string, needs ...Need) (f Finding) {
+		f.Needs = needs
+		f.Narrow([]string{kind})
+		return f
+	}
+	shrunk := after(CrashKind)
+	shrunk.Signature.Trigger, shrunk.Commands = "HSET: expiry", []string{"HSET k a 1"}
+	crash := func(answer string) Need { return Need{Faults: []string{CrashKind}, Answer: answer} }
+	faultless := &Scenario{Needs: "no fault"}
+	for _, c := range []struct {
+		f    Finding
+		want string
+	}{
+		{Finding{}, "seen without a fault"},
+		{after("admin:compact"), "seen after the maintenance task compact"},
+		{shrunk, "seen after a crash"},
+		{after(CrashKind, crash(Undecided)), "seen after a crash"},
+		{after(CrashKind, Need{Settings: []string{"fsync=no"}, Answer: Necessary}), "seen after a crash"},
+		{after(CrashKind, crash(Necessary)), "a crash"},
+		{after(CrashKind, crash(Unnecessary)), "not known"},
+		{Finding{Needs: []Need{crash(Unnecessary)}}, "no fault"},
+		{Finding{Scenario: &Scenario{}}, "not known"},
+		{Finding{Scenario: faultless, Signature: Signature{Operation: "acquire"}}, "no fault"},
+		{Finding{Scenario: faultless, Replays: Recurrence{Tries: 3}}, "not known"},
+	} {
+		if got := c.f.Requires(); got != c.want {
+			t.Errorf("got %q, want %q for %+v", got, c.want, c.f)
+		}
+	}
+}

@@ -21,16 +21,16 @@ func Section(c *States, omitted string) (s search.Section) {
 		return search.Section{Gaps: []string{"crash states"}}
 	}
 	if c == nil {
-		return search.Section{Gaps: []string{"crash states (" + omitted + ")"}, Tried: []string{"Not tried: crash states; " + omitted + "."}}
+		return search.Section{Gaps: []string{"crash states (" + omitted + ")"}}
 	}
 	line := fmt.Sprintf("Crash states: %s, from %s", Reach(c.Tally), phrase.Plural(len(c.Recordings), "recording"))
-	s.Tried = []string{strings.TrimSuffix(line+": "+Counts(c.Tally), ": ") + "."}
+	s.Work = strings.TrimSuffix(line+": "+Counts(c.Tally), ": ") + "."
 	if c.Full {
 		const full = "A recording reached its limit of %s file operations or %d MiB; later crashes were not tried."
-		s.Tried = append(s.Tried, fmt.Sprintf(full, phrase.Thousands(crashfs.MaxOps), crashfs.MaxData>>20))
+		s.Untested = append(s.Untested, fmt.Sprintf(full, phrase.Thousands(crashfs.MaxOps), crashfs.MaxData>>20))
 	}
 	if omitted != "" {
-		s.Tried = append(s.Tried, "The search of crash states ended early: "+omitted+".")
+		s.Untested = append(s.Untested, "The search of crash states ended early: "+omitted+".")
 	}
 	if c.Tried < c.States {
 		s.Gaps = []string{phrase.Thousands(c.States-c.Tried) + " of " + phrase.Plural(c.States, Name)}
@@ -39,8 +39,8 @@ func Section(c *States, omitted string) (s search.Section) {
 	}
 	for _, r := range c.Recordings {
 		for _, e := range r.Examples {
-			heading := "A crash state that is " + e.Outcome + ":"
-			s.Examples = append(s.Examples, search.Example{Heading: heading, Folder: e.Folder, Texts: []string{e.Why}})
+			heading := "a crash state that is " + e.Outcome
+			s.Examples = append(s.Examples, search.Example{Heading: heading, Folder: e.Folder, Text: e.Why})
 		}
 	}
 	return s

@@ -57,7 +57,7 @@ func (k *Knowledge) Learn(e Entry) {
 	}
 	t := upgraded(*e.Run)
 	k.runs, k.next = append(k.runs, t), max(k.next, t.Number)
-	k.learnPaths(t)
+	k.paths = rundir.SumPaths(k.paths, t.Paths)
 	k.learnPoints(t)
 	k.census.add(t.Features)
 	k.aim(t.Test, t.Shape, 1)
@@ -120,16 +120,6 @@ func (k *Knowledge) learnAvoided(t Trial) {
 		if x.hit(t); x.workload == "" && x.hits > 1 { // the shape may not be able to avoid it
 			k.spoiled[t.Shape+" "+t.Group]++
 		}
-	}
-}
-
-func (k *Knowledge) learnPaths(t Trial) {
-	for _, p := range t.Paths {
-		i := slices.IndexFunc(k.paths, func(o rundir.PathCount) bool { return o.Name == p.Name })
-		if i < 0 {
-			i, k.paths = len(k.paths), append(k.paths, rundir.PathCount{Name: p.Name, Never: p.Never})
-		}
-		k.paths[i].Count += p.Count
 	}
 }
 

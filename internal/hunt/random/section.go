@@ -10,7 +10,6 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
-	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 // Page defines the templates "promises" and "runs", which show the summary of a hunt.
@@ -28,7 +27,6 @@ type Reached struct {
 	Promises            []Promise
 	Coverage            []Coverage
 	Points              []Point
-	Paths               []rundir.PathCount
 	Excused             []Excuse
 	Spared, Unsurvived  []string
 	UntriedFaults       []string
@@ -45,17 +43,18 @@ func (r Reached) Counts() string {
 
 // Section returns the search's part of a summary.
 func (r Reached) Section() (s search.Section) {
-	s.Tried = []string{fmt.Sprintf("Runs: %s. Clients worked for %.0f %% of the time.", r.Counts(), 100*r.Working)}
+	if len(r.Outcomes) > 0 {
+		s.Work = fmt.Sprintf("Runs: %s. Clients worked for %.0f %% of the time.", r.Counts(), 100*r.Working)
+	}
 	r.addWorkloads(&s)
 	r.addRounds(&s)
 	s.Tried = append(s.Tried, describePromises(r.Promises)...)
 	r.addPromises(&s)
 	r.addFaults(&s)
-	r.addPaths(&s)
 	for _, e := range r.Excused {
-		example := search.Example{Heading: "Documented: " + e.Headline() + ".", Folder: e.Folder, Texts: []string{e.Text}}
+		example := search.Example{Heading: "documented: " + e.Headline(), Folder: e.Folder, Text: e.Text}
 		if e.Evidence != "" {
-			example.Texts = append(example.Texts, "In the first of these runs, "+e.Evidence+".")
+			example.Text += " In the first of these runs, " + e.Evidence + "."
 		}
 		s.Examples = append(s.Examples, example)
 	}
@@ -92,10 +91,6 @@ func (r Reached) addPromises(s *search.Section) {
 
 // addUntriedFaults names the faults for which the time has not sufficed.
 func (r Reached) addUntriedFaults(s *search.Section) {
-	if len(r.UntriedFaults) == 0 {
-		return
-	}
-	s.Tried = append(s.Tried, "Faults that took effect in no run with a verdict: "+strings.Join(r.UntriedFaults, ", ")+".")
 	others := slices.DeleteFunc(slices.Clone(r.UntriedFaults), func(fault string) bool { return fault == member })
 	if len(others) < len(r.UntriedFaults) {
 		s.Gaps = append(s.Gaps, "changes of members")
@@ -115,7 +110,6 @@ func (r Reached) addRounds(s *search.Section) {
 		}
 		s.Tried = append(s.Tried, text+".")
 	} else if r.NoRounds != "" {
-		s.Tried = append(s.Tried, "Not tried: rounds; "+r.NoRounds+".")
 		s.Gaps = append(s.Gaps, "rounds ("+r.NoRounds+")")
 	}
 }
@@ -123,11 +117,9 @@ func (r Reached) addRounds(s *search.Section) {
 func (r Reached) addFaults(s *search.Section) {
 	r.addUntriedFaults(s)
 	if r.NoLeader != "" {
-		s.Tried = append(s.Tried, "Faults hit the leader only by chance, since "+r.NoLeader+".")
 		s.Gaps = append(s.Gaps, "faults aimed at the leader ("+r.NoLeader+")")
 	}
 	if r.NoMembers != "" {
-		s.Tried = append(s.Tried, "Not tried: changes of members; "+r.NoMembers+".")
 		s.Gaps = append(s.Gaps, "changes of members ("+r.NoMembers+")")
 	}
 	if len(r.Points) > 0 {
@@ -138,21 +130,6 @@ func (r Reached) addFaults(s *search.Section) {
 		s.Gaps = append(s.Gaps, "the faults that the store is not built to survive ("+strings.Join(r.Unsurvived, ", ")+")")
 	}
 	if len(r.Spared) > 0 {
-		s.Tried = append(s.Tried, "No fault took effect on: "+strings.Join(r.Spared, ", ")+".")
 		s.Gaps = append(s.Gaps, "faults of "+phrase.List(r.Spared))
-	}
-}
-
-// addPaths describes the rarely used parts of the system that no run has reached.
-func (r Reached) addPaths(s *search.Section) {
-	var never []string
-	for _, p := range r.Paths {
-		if p.Count == 0 {
-			never = append(never, p.Never)
-		}
-	}
-	if never != nil {
-		line := "Not exercised: " + strings.Join(never, ", ") + "."
-		s.Tried, s.Untested = append(s.Tried, line), append(s.Untested, line+" A longer --for tests more.")
 	}
 }

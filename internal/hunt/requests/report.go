@@ -55,6 +55,24 @@ type Report struct {
 	Took     time.Duration `json:"took_ns"`
 }
 
+// Reach says how much was tried, and has sentences on what was not.
+func (r Report) Reach() (work string, untested []string) {
+	work = fmt.Sprintf("Tried %d of %s", r.Points.Tried, phrase.Plural(r.Points.Of, "single fault"))
+	if r.Retries.Of > 0 {
+		work += fmt.Sprintf(", %d of %d at retries and other requests after a fault", r.Retries.Tried, r.Retries.Of)
+	}
+	if r.Pairs.Of > 0 {
+		work += fmt.Sprintf(", %d of %s of faults", r.Pairs.Tried, phrase.Plural(r.Pairs.Of, "pair"))
+	}
+	if r.Retries.Tried+r.Pairs.Tried < (r.Retries.Of+r.Pairs.Of)/2 {
+		work += ". A longer --for tries more"
+	}
+	for _, what := range r.NotTried {
+		untested = append(untested, "Not tried: "+what+".")
+	}
+	return work + ".", untested
+}
+
 // Count says how many cases have got a verdict.
 type Count struct {
 	Tried int `json:"tried"`
@@ -173,25 +191,7 @@ func addCause(g *Guarantee, f findings.Finding) {
 		Exchanges: f.Scenario.Exchanges, Remedy: f.Fix(), Folder: f.Best(), Command: f.Command,
 		Points: f.Runs, Replays: f.Replays.Tries, Repeated: f.Replays.Shown,
 	}
-	if f.Replays.Shown == 0 && f.Replays.Tries > f.Replays.Unknown {
+	if f.NeverRepeated() {
 		g.Answer, g.Proof.Request = Unclear, "" // the fault is not the cause, so its request is no suspect
 	}
-}
-
-// With returns r with the worse answers of another search of the same program.
-func (r Report) With(other Report) Report {
-	r.Guarantees = slices.Clone(r.Guarantees)
-	rank := func(g Guarantee) int {
-		return slices.Index([]Answer{NotTested, Yes, Limit, Unclear, Mistake}, g.Answer)
-	}
-	for i, own := range r.Guarantees {
-		for _, g := range other.Guarantees {
-			if g.Name == own.Name && rank(g) > rank(own) {
-				r.Guarantees[i] = g
-			}
-		}
-	}
-	r.Verdict = checker.Merge(r.Verdict, other.Verdict)
-	r.Runs += other.Runs
-	return r
 }

@@ -173,7 +173,7 @@ func (s *programSearch) describe(a *attempt, folder *rundir.Folder, shown []find
 		}
 		o = s.placed(o, a)
 		o.Scenario = &findings.Scenario{
-			Text: a.String(), Request: a.suspect(o.Example.Time).Text,
+			Text: a.String(), Request: a.suspect(o.Example.Time).Text, Needs: a.needs(),
 			Exchanges: sequence.Fold(sequence.Until(a.Exchanges, o.Example.Time)),
 		}
 		if o.Guarantee != "" && o.Limitation == "" {

@@ -180,6 +180,19 @@ func (c faultCase) mainFault() string {
 	}[c.situation("")]
 }
 
+// needs returns the fault of a case in a few words. It returns "" for a fault at a request, which its operation names.
+func (c faultCase) needs() string {
+	switch {
+	case c.servers != "":
+		return c.mainFault()
+	case !c.faultless():
+		return ""
+	case c.scenario.Kills:
+		return "a client that dies"
+	}
+	return "no fault"
+}
+
 // tests returns the rows that a case puts to the test. For some, only its run can tell.
 func (p program) tests(a *attempt) []string {
 	rows := []string{a.situation(p)}

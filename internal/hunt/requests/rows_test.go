@@ -118,7 +118,7 @@ func TestTheGuaranteesFollowTheConclusion(t *testing.T) {
 	for _, g := range r.Guarantees {
 		got = append(got, g.Answer)
 	}
-	if !slices.Equal(got, []Answer{Yes, Mistake, Unclear, NotTested}) || len(r.Violated()) != 2 {
+	if !slices.Equal(got, []Answer{Yes, Mistake, Unclear, NotTested}) || r.Guarantees[1].Proof == nil || r.Guarantees[2].Proof == nil {
 		t.Errorf("%+v", r.Guarantees)
 	}
 }

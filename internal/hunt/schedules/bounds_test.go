@@ -44,7 +44,8 @@ func TestTheReportSaysWhichBoundsAreComplete(t *testing.T) {
 			{Name: "two switches", Tried: 5, Of: 1200},
 		},
 	}
-	got := strings.Join(r.Reach(), "\n")
+	work, untested := r.Reach()
+	got := work + strings.Join(untested, "\n")
 	for _, want := range []string{
 		"From 3 states, tried all schedules with: one switch (12).",
 		"Tried only some with: two switches (5 of 1,200).", "add.id", "add.at",
@@ -57,7 +58,8 @@ func TestTheReportSaysWhichBoundsAreComplete(t *testing.T) {
 
 func TestSchedulesBesideABugDoNotCountAsTried(t *testing.T) {
 	r := Report{Bounds: []Bound{{Name: "two switches", Tried: 60, Of: 60, Complete: true, LeftOut: 40}}}
-	if got, want := r.Reach()[0], "Tried only some with: two switches (60 of 100)."; got != want {
+	_, untested := r.Reach()
+	if got, want := untested[0], "Tried only some with: two switches (60 of 100)."; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

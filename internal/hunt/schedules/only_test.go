@@ -1,6 +1,7 @@
 package schedules
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -15,8 +16,8 @@ func TestOnlyTheNamedOperationsAreTested(t *testing.T) {
 	} {
 		options := Options{Only: strings.Fields(names), RequiredOnly: true}
 		got := hunt{program: lostUpdate.beside(add(0)), options: options}.run(t)
-		if got.Verdict != want || !strings.Contains(strings.Join(got.report.Reach(), " "), "--only") {
-			t.Errorf("%s: got %v with %q", names, got.Verdict, got.report.Reach())
+		if got.Verdict != want || !strings.Contains(fmt.Sprint(got.report.Reach()), "--only") {
+			t.Errorf("%s: got %v with %q", names, got.Verdict, fmt.Sprint(got.report.Reach()))
 		}
 	}
 }

@@ -112,8 +112,8 @@ func union[T comparable](all, more []T) []T {
 	return all
 }
 
-// Reach returns sentences on what was tried, and what not.
-func (r Report) Reach() (lines []string) {
+// Reach says which bounds are complete, and has sentences on what was not tried or not compared.
+func (r Report) Reach() (work string, lines []string) {
 	var complete, partial []string
 	advice := ""
 	for _, b := range r.Bounds {
@@ -131,7 +131,7 @@ func (r Report) Reach() (lines []string) {
 	}
 	if complete != nil {
 		states, all := phrase.Plural(r.States, "state"), strings.Join(complete, "; ")
-		lines = append(lines, fmt.Sprintf("From %s, tried all schedules with: %s.", states, all))
+		work = fmt.Sprintf("From %s, tried all schedules with: %s.", states, all)
 	}
 	if partial != nil {
 		lines = append(lines, "Tried only some with: "+strings.Join(partial, "; ")+"."+advice)
@@ -155,5 +155,5 @@ func (r Report) Reach() (lines []string) {
 	const assumption = "Each client is an instance of its own, " +
 		"so races between the threads of one instance are not tested. " +
 		"Neither are timers."
-	return slices.Concat(lines, r.Notes, []string{assumption})
+	return work, slices.Concat(lines, r.Notes, []string{assumption})
 }

@@ -133,7 +133,7 @@ func TestResultSaysWhatWasNotTested(t *testing.T) {
 		{hunt{program: lostUpdate, interrupts: true}, checker.Unknown, "race-condition"},
 	} {
 		got := c.hunt.run(t)
-		if text := fmt.Sprint(got.Conclusion, got.report.Reach()); got.Verdict != c.verdict || !strings.Contains(text, c.says) {
+		if text := fmt.Sprint(got.Conclusion, fmt.Sprint(got.report.Reach())); got.Verdict != c.verdict || !strings.Contains(text, c.says) {
 			t.Errorf("want %v and %q, got %s", c.verdict, c.says, text)
 		}
 	}

@@ -1,7 +1,6 @@
 package search
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -13,7 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/explain/findings"
 	"github.com/faultline-dev/faultline/reports"
-	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/sequence"
 	"github.com/faultline-dev/faultline/reports/verdict"
@@ -22,23 +21,15 @@ import (
 // DraftFile is the draft of a bug report, in the folder of a finding.
 const DraftFile = "draft.md"
 
-// draft returns a bug report in Markdown. command repeats the run s from within the finding's folder. What a
-// server may have written stands only in indented blocks, where Markdown has no effect.
-func draft(subject string, f findings.Finding, s stored, command string) []byte {
-	var b bytes.Buffer
-	block := func(heading string, lines ...string) {
-		if len(lines) > 0 {
-			fmt.Fprintf(&b, "\n## %s\n\n", heading)
-		}
-		for _, line := range lines {
-			fmt.Fprintf(&b, "    %s\n", plain.Clean(line))
-		}
-	}
+// draft returns a bug report in Markdown. command repeats the run s from within the finding's folder.
+func draft(subject string, f findings.Finding, s stored, command string) render.Document {
+	var d render.Document
+	add := func(title string, body ...render.Block) { d = append(d, render.Section{Title: title, Body: body}) }
 	kind, t, run := anomaly.Of(f.Anomaly), s.job.Test(), filepath.Base(s.Folder)
 	if t.Client != "" { // the command stands in a block below
 		subject = Tested("A client program", subject)
 	}
-	fmt.Fprintf(&b, "# %s: %s\n\nExpected: %s\n", plain.Clean(subject), kind.One, kind.Promise)
+	d = append(d, render.Verdict{Word: subject + ":", Text: kind.One, Details: "Expected: " + kind.Promise})
 	explain := f.Explain
 	var shown *rundir.Anomaly
 	if i := s.indexOf(f); i >= 0 {
@@ -47,43 +38,47 @@ func draft(subject string, f findings.Finding, s stored, command string) []byte 
 	if s.Doubt != nil && shown != nil && slices.Contains(s.Doubt.Anomalies, shown.Name) {
 		explain += " " + s.Doubt.String()
 	}
-	block("What happened", append(storyLines(s.Folder, shown), explain)...)
-	block("Commands that show it without faultline", f.Commands...)
+	add("What happened", render.Code(storyLines(s.Folder, shown)), render.Paragraph(explain))
+	add("The commands that have shown it", render.Code(f.Commands))
 	if len(f.Commands) > 0 && f.Signature.Symptom == findings.Disagreement {
-		b.WriteString("\nThey need a server with at least one replica. Send them to the primary or leader, then ask each server.\n")
+		d = append(d, render.Paragraph("They need a server with at least one replica. Send them to the primary or leader, then ask each server."))
 	}
-	block("Requests", sequence.Lines(s.Exchanges)...)
+	add("Requests", sequence.Figure(s.Exchanges))
 	if c := f.Crash; c != nil {
-		block("The crash", c.Story...)
-		block("The file operations around it", c.Operations...)
-		block("How to repeat it without faultline", append(f.CrashLines(run),
-			"Unpack with `tar -xpzf`, and start the server on the result. The report has its command and its requests.")...)
+		add("The crash", render.List(c.Story))
+		add("The file operations around it", render.Code(c.Operations))
+		add("How to repeat it without faultline", render.List(f.CrashLines(run)),
+			render.Paragraph("Unpack with tar -xpzf, and start the server on the result. The report has its command and its requests."))
 	}
-	block(strings.TrimSpace("Known bug "+plain.Markdown(verdict.KnownBugText(f.Signature.Bug, f.Fixed))), f.Known...)
-	var variants []string
+	add("Known bug "+verdict.KnownBugText(f.Signature.Bug, f.Fixed), render.List(f.Known))
+	var variants render.List
 	for _, v := range f.Variants {
 		variants = append(variants, v.Folder+", "+f.Describe(v))
 	}
-	block(f.LogHeading(), f.LogTexts()...)
-	block("What replays have shown", f.ReplayFacts()...)
-	block("Other runs that the same cause can explain", variants...)
-	settings := []string{fmt.Sprintf("%s, workload %s, %s, %v", phrase.Plural(t.Nodes, "node"), t.Workload, phrase.Plural(s.Concurrency, "client"), t.Time)}
+	add(f.LogHeading(), render.Code(f.LogTexts()))
+	add("What replays have shown", render.List(f.Facts()))
+	add("Other runs that the same cause can explain", variants)
+	settings := render.Code{fmt.Sprintf("%s, workload %s, %s, %v", phrase.Plural(t.Nodes, "node"), t.Workload, phrase.Plural(s.Concurrency, "client"), t.Time)}
 	for _, name := range slices.Sorted(maps.Keys(t.Options)) {
 		settings = append(settings, name+"="+t.Options[name])
 	}
-	block("Settings", settings...)
-	block("Faults", append(faultLines(s.Folder), f.PowerCutLines()...)...)
-	block("How to repeat it, in this folder", command)
-	b.WriteString("\n")
+	add("Settings", settings)
+	add("Faults", render.List(faultLines(s.Folder)))
+	add("How to repeat it, in this folder", render.Command{Text: command})
 	version, _ := build.Version()
-	fmt.Fprintf(&b, "Found by faultline %s. [The report](%s/index.html) has the operations, the logs, and every setting that differs from the default.\n", version, run)
-	return b.Bytes()
+	const found = "Found by faultline %s. The report has the operations, the logs, and every setting that differs from the default."
+	return append(d, cite(fmt.Sprintf(found, version), "the report", run+"/"+rundir.IndexFile))
 }
 
 // referral returns the draft for a variant of a finding.
-func referral(lead findings.Finding) []byte {
+func referral(lead findings.Finding) render.Document {
 	name := filepath.Base(lead.Folder)
-	return fmt.Appendf(nil, "This run is a variant of [the finding %s](../%[1]s/%s).\n", name, DraftFile)
+	return cite("This run is a variant of another finding.", name, "../"+name+"/"+DraftFile)
+}
+
+// cite returns a text that ends with a link.
+func cite(text, name, address string) render.Document {
+	return render.Document{render.Statements{{Kind: render.Explanation, Text: text, Evidence: []render.Source{{Name: name, Address: address}}}}}
 }
 
 // faultLines describes the faults that have started in a run.
@@ -101,17 +96,12 @@ func faultLines(folder string) (lines []string) {
 	return lines
 }
 
-// storyLines returns the story of an anomaly of a stored run, followed by an empty line. It returns
-// nil if a is nil, or if the run has no story.
+// storyLines returns the story of an anomaly of a stored run. It returns nil if a is nil, or if the run has no story.
 func storyLines(folder string, a *rundir.Anomaly) []string {
 	f, err := rundir.Open(folder)
 	if err != nil || a == nil {
 		return nil
 	}
 	run, _ := reports.Read(f) // the story has what could be read
-	lines := reports.Story(run, *a)
-	if lines == nil {
-		return nil
-	}
-	return append(lines, "")
+	return reports.Story(run, *a)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/run/runner"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -162,14 +163,15 @@ func (c *Core) describe(f *findings.Finding) error {
 	if f.Class == anomaly.Documented { // nobody reports a design limitation
 		return nil
 	}
-	var text []byte
+	var text render.Document
 	if lead := c.Record.LeadOf(*f); lead != nil {
 		text = referral(*lead)
 	} else {
 		local := program + " replay " + shell.Join(append(s.job.Confirmed(), filepath.Base(s.Folder))...)
 		text = draft(c.Record.Subject(), c.Record.baseline.annotate(c.Record.Presented(f)), s, local)
 	}
-	return os.WriteFile(filepath.Join(c.Journal.Dir, f.Folder, DraftFile), text, 0o644)
+	folder := rundir.Folder{Path: filepath.Join(c.Journal.Dir, f.Folder)}
+	return folder.WriteFile(DraftFile, text.WriteMarkdown)
 }
 
 // headReport lets the report of the finding's run begin with the finding, since one run can show several. It also

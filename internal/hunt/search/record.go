@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/explain/findings"
 	"github.com/faultline-dev/faultline/internal/hunt/search/policy"
 	"github.com/faultline-dev/faultline/internal/run/contents"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
@@ -30,6 +31,8 @@ type Entry struct {
 	// Cases were recorded at the time At of the hunt.
 	Cases []findings.Case `json:"cases,omitempty"`
 	At    time.Duration   `json:"at_ns,omitempty"`
+	// Limits are those of the run of a case.
+	Limits render.Tally `json:"limits,omitempty"`
 	// Repeat names a search that begins anew; see findings.Book.BeginPass.
 	Repeat string `json:"repeat,omitempty"`
 	// Requires lists faults that must take effect, and Waives those that have proved impossible.
@@ -71,6 +74,8 @@ type Record struct {
 	Turns []policy.Turn
 	// Omitted says why a search has had no turns, or no more.
 	Omitted map[string]string
+	// Limits sums up those of all runs, most of whose folders are gone.
+	Limits render.Tally
 
 	required []string
 	rows     []verdict.Row
@@ -107,7 +112,7 @@ func (r *Record) Learn(e Entry) {
 	for _, c := range e.Cases {
 		r.AddCase(c)
 	}
-	r.searched = max(r.searched, e.At)
+	r.searched, r.Limits = max(r.searched, e.At), r.Limits.With(e.Limits)
 	r.took = max(r.took, r.searched)
 	r.required = lists.Lacking(e.Waives, append(r.required, lists.Lacking(r.required, e.Requires)...))
 	for _, row := range e.Rows {
@@ -141,7 +146,7 @@ func replaced[T any](all []T, element T, fits func(T) bool) []T {
 // Adopt adds the record of another hunt of the same subject, which is in the folder dir.
 func (r *Record) Adopt(other *Record, dir string) {
 	r.Merge(&other.Book, dir)
-	r.Learn(Entry{Requires: other.required, Rows: other.rows, Preflight: other.Preflight})
+	r.Learn(Entry{Requires: other.required, Rows: other.rows, Preflight: other.Preflight, Limits: other.Limits})
 	r.baseline.add(other.baseline.runs, slices.Collect(maps.Keys(other.baseline.patterns)))
 	r.Turns = append(r.Turns, other.Turns...)
 	r.searched, r.took = r.searched+other.searched, r.took+other.took

@@ -2,7 +2,8 @@ package search
 
 // A Section is what a search adds to the summary of a hunt.
 type Section struct {
-	// Tried has sentences on all that the search has tried.
+	// Work says in a sentence or two how much the search has tried, and Tried has the details.
+	Work  string
 	Tried []string
 	// Gaps name what it has left out, such as "the workload lock". Untested has whole sentences on that.
 	Gaps, Untested []string
@@ -10,11 +11,8 @@ type Section struct {
 	Examples []Example
 }
 
-// An Example is a run with a heading, and some paragraphs that explain it.
-type Example struct {
-	Heading, Folder string
-	Texts           []string
-}
+// An Example is a run with a heading, and a paragraph that explains it.
+type Example struct{ Heading, Folder, Text string }
 
 // Omit records why a search gets no turns, or no more. With "", it gets them again. No turn may be in progress.
 func (c *Core) Omit(search, why string) error {

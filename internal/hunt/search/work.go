@@ -9,6 +9,8 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/explain/findings"
 	"github.com/faultline-dev/faultline/internal/run/runner"
+	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
@@ -115,11 +117,15 @@ func RecordResult[C any](c *Core, s Learner[C], tried C, r Result) error {
 	if r.Case.Outcome == "" && len(r.Case.Shown) == 0 {
 		return nil
 	}
+	e := Entry{Cases: []findings.Case{r.Case}}
+	if r.Run.Folder != "" {
+		e.Limits = render.TallyOf(reports.Limits(r.Run.Results, r.Run.Folder))
+	}
 	c.Lock()
 	defer c.Unlock()
 	found, err := c.keepFindings(r)
-	err = errors.Join(err, c.Note(r.Case))
-	if err != nil {
+	e.At = c.Elapsed()
+	if err := errors.Join(err, c.Add(e)); err != nil {
 		return err
 	}
 	return s.Learn(tried, r, found)
