@@ -25,7 +25,7 @@ func FuzzMerge(f *testing.F) {
 			return
 		}
 		var text bytes.Buffer
-		if err := errors.Join(s.WriteText(&text), s.WriteJUnit(&text), s.WriteHTML(io.Discard)); err != nil || strings.Contains(text.String(), "\x1b") {
+		if err := errors.Join(s.Text(wide).WriteText(&text, wide), s.WriteJUnit(&text), s.WriteHTML(io.Discard)); err != nil || strings.Contains(text.String(), "\x1b") {
 			t.Errorf("%q, %v", &text, err)
 		}
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/internal/suites"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 // Summary contains the merged results of all shards.
@@ -44,6 +45,8 @@ type Case struct {
 	Why    []string       `json:"why"`    // the reasons why the state is not Expected
 	Test   faultline.Test `json:"test"`
 	Took   time.Duration  `json:"took_ns"`
+	// Limits has what limits the verdicts of the runs. Of a case that is split by workload, the first part has all.
+	Limits render.Statements `json:"limits,omitempty"`
 
 	knownBugs []string
 	// isInvalid is set if a run has had the expected result, and that was an anomaly.
@@ -236,7 +239,7 @@ func (s *Summary) add(all *set, canary bool) {
 
 func suiteCase(suite string, k suites.CaseReport) Case {
 	c := Case{Suite: suite, Name: k.Name, State: k.State, Runs: len(k.Runs), Groups: []Group{}, Why: []string{}, Test: k.Test}
-	c.knownBugs = k.KnownBugs
+	c.knownBugs, c.Limits = k.KnownBugs, k.Limits.Limits().About(c.Title())
 	for _, r := range k.Runs {
 		c.Took += r.Took
 		c.isInvalid = c.isInvalid || r.State.Given(r.Verdict) == suites.ExpectedFailure
@@ -273,7 +276,7 @@ func (c Case) split(workloads []suites.Cell) (all []Case) {
 		if i != blamed {
 			own.Groups, own.Why = []Group{}, []string{w.Outcome}
 		}
-		all = append(all, own)
+		all, c.Limits = append(all, own), nil
 	}
 	return all
 }
@@ -290,6 +293,7 @@ func (s *Summary) addSweep(parts []part, canary bool) {
 		all.Duration += p.sweep.Duration
 		all.Coverage = coverage.Together(all.Coverage, p.sweep.Coverage)
 		all.Groups = append(all.Groups, p.sweep.Groups...)
+		all.addLimits(p.sweep.Limits, p.sweep.Paths)
 		if p.sweep.Interrupted || p.sweep.Reason != "" {
 			all.Reason = cmp.Or(all.Reason, fmt.Sprintf("shard %v: %s", p.Shard, p.sweep.Missing()[0]))
 		}
@@ -304,6 +308,7 @@ func (s *Summary) addSweep(parts []part, canary bool) {
 		Suite: seedsSuite, Name: describe(t), State: all.State(), Canary: canary, Seeds: fmt.Sprintf("%d..%d", first.First, last),
 		Runs: all.Seeds, Groups: all.Groups, Why: []string{}, Test: t, Took: all.Duration,
 	}
+	c.Limits = all.Statements().About(c.Title())
 	switch {
 	case t.Bug != "" && c.State != suites.Unexpected:
 		c.State = suites.Unexpected

@@ -16,6 +16,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/internal/suites"
 	"github.com/faultline-dev/faultline/internal/tests/junittest"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -48,6 +49,9 @@ func line(v any) string {
 	return string(b) + "\n"
 }
 
+// wide breaks no line of these tests.
+var wide = render.Screen{}
+
 func merge(t *testing.T, m Merger, input string) (Summary, string) {
 	t.Helper()
 	if err := m.Read(strings.NewReader(input), "pods.log"); err != nil {
@@ -57,11 +61,7 @@ func merge(t *testing.T, m Merger, input string) (Summary, string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var text bytes.Buffer
-	if err := s.WriteText(&text); err != nil {
-		t.Fatal(err)
-	}
-	return s, text.String()
+	return s, s.Text(wide).Text(wide)
 }
 
 func TestMerge(t *testing.T) {
@@ -363,11 +363,38 @@ func TestMergeCountsExpectedFailuresApart(t *testing.T) {
 	}}
 	s, text := merge(t, Merger{}, line(report))
 	for _, want := range []string{
-		"XFAIL       s: control", "PASS        s: redis: lock", "DOCUMENTED  s: redis: cache\n            as documented: 2 lost writes",
+		"XFAIL       s: control", "PASS        s: redis: lock", "DOCUMENTED  s: redis: cache\n    as documented: 2 lost writes",
 		"0 failed; 1 of 3 cases passed, 1 failed as expected, 1 failed as documented.",
 	} {
 		if !strings.Contains(text, want) || s.State() != suites.Documented {
 			t.Errorf("the state is %s; want %q in\n%s", s.State(), want, text)
+		}
+	}
+}
+
+func TestAllOutputsOfAMergeHaveTheLimits(t *testing.T) {
+	t.Parallel()
+	loss := render.Statement{Kind: render.AllowedLoss, Rank: render.Limit, Text: "The run had 2,462 lost writes."}
+	suite := suites.Report{Shard: "1/1", Name: "s", State: suites.Expected, Format: 5, Cases: []suites.CaseReport{{
+		Name: "redis", State: suites.Expected, Limits: render.Statements{loss},
+		Workloads: []suites.Cell{{Workload: "lock", State: suites.Expected}, {Workload: "set", State: suites.Expected}},
+	}}}
+	runWith := func(seed uint64, elections int) faultline.Run {
+		r := run(seed, 0)
+		r.Warnings = []string{"No fault has hit n2."}
+		r.Paths = []rundir.PathCount{{Name: "snapshots", Never: "no snapshot was sent"}, {Name: "elections", Count: elections, Never: "nobody was elected"}}
+		return r
+	}
+	s, text := merge(t, Merger{}, line(suite)+sweep(1, "", runWith(1, 0))+sweep(2, "", runWith(2, 1))+sweep(3, "", runWith(3, 0)))
+	var page, xml bytes.Buffer
+	if err := errors.Join(s.WriteHTML(&page), s.WriteJUnit(&xml), junittest.Check(xml.Bytes())); err != nil {
+		t.Fatal(err)
+	}
+	for _, output := range []string{text, page.String(), xml.String()} {
+		for _, want := range []string{loss.Text + " [s: redis]", "No fault has hit n2.", "(3 runs)", "no snapshot was sent", "nobody was elected"} {
+			if isAnswered := want == "nobody was elected"; strings.Contains(output, want) == isAnswered {
+				t.Errorf("%q is wrong in\n%s", want, output[max(0, len(output)-2000):])
+			}
 		}
 	}
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 	"github.com/faultline-dev/faultline/internal/suites"
+	"github.com/faultline-dev/faultline/reports"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -22,7 +24,7 @@ const (
 	// maxSoonest is the maximum number of runs that a Group lists.
 	maxSoonest = 5
 	// sweepFormat is the newest format of a Sweep in JSON.
-	sweepFormat = 4
+	sweepFormat = 5
 )
 
 // Sweep contains the results of a test with many seeds. `faultline run --seeds --json` prints it.
@@ -54,6 +56,9 @@ type Sweep struct {
 	Operations int            `json:"operations"`
 	Simulated  time.Duration  `json:"simulated_ns"` // virtual time of all runs
 	Duration   time.Duration  `json:"duration_ns"`
+	// Limits sums up what limits the verdicts of the runs, and Paths what they have exercised.
+	Limits render.Tally       `json:"limits,omitempty"`
+	Paths  []rundir.PathCount `json:"paths,omitempty"`
 	// Format is the number of the JSON format. A sweep without it has format 1.
 	Format int `json:"format,omitempty"`
 }
@@ -98,6 +103,7 @@ func (s *Sweep) Add(run faultline.Run, err error) (r Result, failed bool) {
 	s.Last = run.Test.Seed
 	s.Operations += run.Ops.Total
 	s.Simulated += run.Simulated
+	s.addLimits(render.TallyOf(reports.Limits(run.Results, run.Folder)), run.Paths)
 	r = Result{
 		Seed: run.Test.Seed, Workload: run.Test.Workload, Verdict: run.Verdict,
 		Anomalies: slices.Sorted(maps.Keys(run.AnomalyCounts())), Run: filepath.ToSlash(run.Folder),
@@ -143,6 +149,15 @@ func (s *Sweep) Add(run faultline.Run, err error) (r Result, failed bool) {
 		}
 	}
 	return r, false
+}
+
+func (s *Sweep) addLimits(limits render.Tally, paths []rundir.PathCount) {
+	s.Limits, s.Paths = s.Limits.With(limits), rundir.SumPaths(s.Paths, paths)
+}
+
+// Statements returns what limits the verdicts of all runs together.
+func (s *Sweep) Statements() render.Statements {
+	return append(s.Limits.Statements(), reports.Unexercised(s.Paths)...).Grouped()
 }
 
 // verdicts returns one coverage rule per checker, which requires a verdict in at least one run. A

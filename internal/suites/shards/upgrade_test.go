@@ -21,7 +21,7 @@ func TestAKnownBugStaysKnownInMergedShards(t *testing.T) {
 		}
 		sum, err := m.Merge()
 		var text, junit strings.Builder
-		if err := errors.Join(err, sum.WriteText(&text), sum.WriteJUnit(&junit)); err != nil {
+		if err := errors.Join(err, sum.Text(wide).WriteText(&text, wide), sum.WriteJUnit(&junit)); err != nil {
 			t.Fatal(err)
 		}
 		isShown := strings.HasPrefix(text.String(), "KNOWN") && strings.Contains(junit.String(), `<skipped message="KNOWN`)

@@ -1,8 +1,6 @@
 package shards
 
 import (
-	"bytes"
-	"cmp"
 	_ "embed" // the page's template
 	"fmt"
 	"html/template"
@@ -11,10 +9,10 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/suites"
 	"github.com/faultline-dev/faultline/reports"
-	"github.com/faultline-dev/faultline/reports/junit"
-	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
@@ -70,9 +68,6 @@ func (c Case) Title() string {
 	return checker.Short(title)
 }
 
-// Label returns the word that people see for the result of the case.
-func (c Case) Label() string { return c.shownState().Label() }
-
 func (c Case) shownState() suites.State {
 	if c.State == suites.Expected && c.isInvalid {
 		return suites.ExpectedFailure
@@ -119,76 +114,103 @@ func (s Summary) Sentence() string {
 	return strings.TrimSpace(text + ". " + suites.KnownBugsSentence(bugs))
 }
 
-// WriteText writes the summary for the terminal.
-func (s Summary) WriteText(w io.Writer) error {
-	var b bytes.Buffer
-	line := func(text string) { fmt.Fprintf(&b, "            %s\n", plain.Clean(text)) }
+// limitLines is the room for limits in the text. The result must stay on the last screen.
+const limitLines = 12
+
+func (s Summary) verdict() render.Verdict {
+	return render.Verdict{Word: s.State().Label(), Tone: s.State().Tone(), Text: s.Sentence()}
+}
+
+// cases returns a row for each case, and below them the runs that have failed.
+func (s Summary) cases() render.Document {
+	table := render.Table{Head: []string{"result", "case"}, Unbroken: true}
+	var failures render.Document
 	for _, c := range s.Cases {
-		fmt.Fprintf(&b, "%-10s  %s\n", c.Label(), plain.Clean(c.Title()))
-		if c.Seeds != "" {
-			line(fmt.Sprintf("%s, seeds %s", reports.Plural(c.Runs, "run"), c.Seeds))
+		state := c.shownState()
+		name := render.Cell{Text: c.Title(), Notes: render.Cells(c.notes()...)}
+		table.Rows = append(table.Rows, []render.Cell{state.Badge(), name})
+		failures = append(failures, render.Section{Word: state.Label(), Tone: state.Tone(), Title: c.Title(), Body: c.groups()})
+	}
+	return render.Document{table, failures}
+}
+
+// notes says why a case has its state, and which seeds it has.
+func (c Case) notes() (all []string) {
+	for _, why := range c.Why {
+		all = append(all, checker.Short(why))
+	}
+	if c.Seeds != "" {
+		all = append(all, phrase.Plural(c.Runs, "run")+", seeds "+c.Seeds)
+	}
+	return all
+}
+
+// groups describes the runs of a case that have failed.
+func (c Case) groups() (d render.Document) {
+	for _, g := range c.Shown() {
+		d = append(d, render.Paragraph(g.String()+": "+g.Seeds()))
+		if c.State != suites.Expected {
+			d = append(d, render.Command{Label: "repeat", Text: c.Command(g)})
 		}
-		for _, why := range c.Why {
-			line(checker.Short(why))
-		}
-		for _, g := range c.Shown() {
-			line(g.String() + ": " + g.Seeds())
-			if c.State != suites.Expected {
-				line("  " + c.Command(g))
-			}
-			if g.Shrunk != "" {
-				line("  smaller run: " + g.Shrunk)
-			}
-		}
-		if more := len(c.Groups) - maxGroups; more > 0 {
-			line(fmt.Sprintf("and %d more combinations of anomalies", more))
+		if g.Shrunk != "" {
+			d = append(d, render.Code{"smaller run: " + g.Shrunk})
 		}
 	}
-	fmt.Fprintln(&b, plain.Clean(s.Sentence()))
-	_, err := w.Write(b.Bytes())
-	return err
+	if more := len(c.Groups) - maxGroups; more > 0 {
+		d = append(d, render.Paragraph(fmt.Sprintf("and %d more combinations of anomalies", more)))
+	}
+	return d
+}
+
+// limits returns those of all cases.
+func (s Summary) limits() (all render.Statements) {
+	for _, c := range s.Cases {
+		all = append(all, c.Limits...)
+	}
+	return all.Grouped()
+}
+
+// Text returns the summary for a terminal or a log.
+func (s Summary) Text(screen render.Screen) render.Document {
+	limits := s.limits().Within(limitLines, screen, "--html writes a page with all.")
+	return render.Document{s.cases(), render.Gap{}, limits, render.Gap{}, s.verdict()}
 }
 
 // WriteJUnit writes the summary as JUnit XML, with a test case for each Case.
 func (s Summary) WriteJUnit(w io.Writer) error {
-	var all []junit.Suite
+	var all []render.TestSuite
 	index := map[string]int{}
 	for _, c := range s.Cases {
 		i, ok := index[c.Suite]
 		if !ok {
 			i = len(all)
-			index[c.Suite], all = i, append(all, junit.Suite{Name: plain.Clean(c.Suite)})
+			index[c.Suite], all = i, append(all, render.TestSuite{Name: c.Suite})
 		}
-		all[i].Add(c.junit())
+		all[i].Cases, all[i].Took = append(all[i].Cases, c.junit()), all[i].Took+c.Took
 	}
-	return junit.Write(w, "faultline", all)
+	return render.WriteJUnit(w, "faultline", all...)
 }
 
-func (c Case) junit() junit.Case {
-	name := c.Name
+func (c Case) junit() render.TestCase {
+	x := render.TestCase{Name: checker.Short(c.Name), Class: "faultline." + c.Suite, Took: c.Took, Type: string(c.State)}
 	if c.Canary {
-		name = "canary: " + name
+		x.Name = c.Title()
 	}
-	x := junit.Case{Name: plain.Clean(checker.Short(name)), Class: "faultline." + plain.Clean(c.Suite), Time: junit.Seconds(c.Took)}
-	var text strings.Builder
-	for _, why := range c.Why {
-		fmt.Fprintln(&text, plain.Clean(checker.Short(why)))
+	x.Body, x.Out = render.Document{render.List(c.notes()), c.groups()}, render.Document{c.Limits}
+	if len(c.Why) > 0 {
+		x.Message = checker.Short(c.Why[0])
+	} else if len(c.Groups) > 0 {
+		x.Message = c.Groups[0].String() + ": " + c.Groups[0].Seeds()
 	}
-	for _, g := range c.Shown() {
-		fmt.Fprintf(&text, "%s: %s\n%s\n", plain.Clean(g.String()), g.Seeds(), plain.Clean(c.Command(g)))
-	}
-	first, _, _ := strings.Cut(text.String(), "\n")
-	problem := &junit.Problem{Message: first, Type: string(c.State), Text: text.String()}
 	switch c.State {
 	case suites.Documented, suites.Known:
-		problem.Message = c.State.Label() + ": " + first
-		x.Skipped = problem
+		x.Problem, x.Message = render.Skipped, c.State.Label()+": "+x.Message
 	case suites.Unexpected:
-		x.Failure = problem
+		x.Problem = render.Failure
 	case suites.Undecided, suites.Untested, suites.Skipped:
-		x.Error = problem
-	case suites.Expected, suites.ExpectedFailure, suites.Waiting, suites.Running:
-		x.Out = text.String()
+		x.Problem = render.Error
+	default:
+		x.Out = append(x.Body, x.Out)
 	}
 	return x
 }
@@ -199,9 +221,9 @@ func (s Summary) WriteHTML(w io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("shards: the page's template: %w", err)
 	}
-	class := map[suites.State]string{suites.Expected: "valid", suites.Unexpected: "invalid"}
+	limits := render.Section{Title: "limits of this result", Body: render.Document{s.limits()}}
 	return t.Execute(w, map[string]any{
-		"S": s, "Operations": reports.Plural(s.Operations, "operation"), "Style": template.CSS(reports.Style()), //nolint:gosec // our own file
-		"Class": func(state suites.State) string { return cmp.Or(class[state], "unknown") },
+		"S": s, "Head": render.Document{s.verdict()}.HTML(), "Body": render.Document{s.cases(), limits}.HTML(),
+		"Operations": phrase.Plural(s.Operations, "operation"), "Style": template.CSS(reports.Style()), //nolint:gosec // our own file
 	})
 }
