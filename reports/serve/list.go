@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/anomaly/checks"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -23,13 +24,14 @@ const (
 
 func functions() template.FuncMap {
 	return template.FuncMap{
-		"when":     func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05") },
-		"answered": reports.Answered,
-		"address":  address,
-		"verdicts": verdicts,
-		"join":     func(s []string) string { return checker.Short(strings.Join(s, ", ")) },
-		"plural":   phrase.Plural,
-		"short":    checker.Short, // for texts from runs, which can have many megabytes
+		"when":       func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05") },
+		"checkTitle": checks.Title,
+		"answered":   reports.Answered,
+		"address":    address,
+		"verdicts":   verdicts,
+		"join":       func(s []string) string { return checker.Short(strings.Join(s, ", ")) },
+		"plural":     phrase.Plural,
+		"short":      checker.Short, // for texts from runs, which can have many megabytes
 		"class": func(verdict string) string {
 			switch verdict {
 			case "valid", "invalid", "unknown":

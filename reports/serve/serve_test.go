@@ -190,7 +190,7 @@ func TestForeignersAreRefused(t *testing.T) {
 	called := 0
 	srv := start(t, dir, Options{Commands: commands{func() rundir.Results {
 		called++
-		return rundir.Results{Verdict: checker.Invalid, Reason: evil}
+		return rundir.Results{Verdict: checker.Invalid, Reason: evil, Checks: []rundir.Check{{Checker: "power"}}}
 	}}})
 	if code, _, _ := get(t, srv.URL+"/", func(r *http.Request) { r.Host = "evil.example" }); code != http.StatusForbidden {
 		t.Errorf("a foreign host got %d", code)
@@ -205,7 +205,8 @@ func TestForeignersAreRefused(t *testing.T) {
 	if code, _ := post("/runs/"+name+"/check", "http://evil.example"); code != http.StatusForbidden || called != 0 {
 		t.Errorf("a foreign origin got %d", code)
 	}
-	if code, body := post("/runs/"+name+"/check", srv.URL); code != http.StatusOK || called != 1 || !strings.Contains(body, "Checked again") {
+	if code, body := post("/runs/"+name+"/check", srv.URL); code != http.StatusOK || called != 1 ||
+		!strings.Contains(body, "Checked again") || !strings.Contains(body, "<li>coverage: ") {
 		t.Errorf("a check got %d %s", code, body)
 	}
 	if code, _ := post("/runs/"+name+"/report", srv.URL); code != http.StatusForbidden {

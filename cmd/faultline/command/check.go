@@ -220,9 +220,10 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 	for _, path := range paths {
 		f.arguments[path] = true
 	}
-	paths, err := findHistories(paths, f.join, f.alone || f.join || f.client != "" || f.edn != "")
+	given := paths
+	paths, err := findHistories(given, f.join, f.alone || f.join || f.client != "" || f.edn != "")
 	if err != nil {
-		return exit.Usagef("%w", err)
+		return cmp.Or(exit.Usagef("%w", err), claimOutputs(given, output{"--html", f.page}))
 	}
 	defer f.watch(env, paths)()
 	var joined []string
@@ -235,7 +236,11 @@ func check(ctx context.Context, env *Env, f *checkFlags, paths []string) error {
 			return exit.Usagef("%s writes one history, but %d were given; check them one by one", out.flag, len(paths))
 		}
 	}
-	if err := spareInputs(slices.Concat(paths, joined, inputsOf(faultline.Test{Client: f.client})), outputs...); err != nil {
+	inputs := slices.Concat(paths, joined, inputsOf(faultline.Test{Client: f.client}))
+	if err := spareInputs(inputs, outputs[0]); err != nil { // --edn may replace the history in a folder, after it was read
+		return err
+	}
+	if err := claimOutputs(inputs, outputs[1]); err != nil {
 		return err
 	}
 	limitHeap(f.bytes)

@@ -31,6 +31,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/suites/shards"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
 )
 
@@ -90,6 +91,14 @@ func (env *Env) width() int {
 	}
 	columns, _ := sizeOf(f)
 	return columns
+}
+
+// screen says how to write text on standard output.
+func (env *Env) screen() render.Screen { return env.textOptions(false).Screen() }
+
+// print writes a block on standard output.
+func (env *Env) print(b render.Block) error {
+	return render.Document{b}.WriteText(env.Stdout, env.screen())
 }
 
 func isTerminal(f *os.File) bool { return term.IsTerminal(int(f.Fd())) && os.Getenv("TERM") != "dumb" }

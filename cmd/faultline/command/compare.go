@@ -73,7 +73,7 @@ or has no verdict any more.`,
 
 func compareRuns(ctx context.Context, env *Env, f *compareFlags, args []string) error {
 	defer f.watch(env, append([]string{f.baseline}, args...))()
-	if err := spareInputs(append([]string{f.baseline}, args...), output{"--html", f.html}); err != nil {
+	if err := claimOutputs(append([]string{f.baseline}, args...), output{"--html", f.html}); err != nil {
 		return err
 	}
 	if f.baseline == "" && len(f.gates) > 0 {

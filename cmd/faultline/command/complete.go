@@ -96,7 +96,7 @@ func completeEntries(entries func() []entry) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		var all []cobra.Completion
 		for _, e := range entries() {
-			all = append(all, cobra.CompletionWithDesc(e.Name, e.Doc))
+			all = append(all, cobra.CompletionWithDesc(e.shown(), e.Doc))
 		}
 		return startingWith(typed, all), cobra.ShellCompDirectiveNoFileComp
 	}

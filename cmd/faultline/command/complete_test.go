@@ -12,6 +12,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/txn"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
 )
 
@@ -133,8 +134,7 @@ func TestListsFitATerminal(t *testing.T) {
 	env := Default()
 	var out strings.Builder
 	for _, entries := range [][]entry{env.systemEntries(), env.workloadEntries(), env.faultEntries(), env.runEntries(), levelEntries()} {
-		listing{}.printOverview(&out, entries, width)
-		printDetails(&out, entries, width)
+		out.WriteString(render.Document{listing{}.overview(entries), detailsOf(entries, width)}.Text(render.Screen{Width: width}))
 	}
 	for line := range strings.Lines(out.String()) {
 		if utf8.RuneCountInString(line) > width {

@@ -10,7 +10,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
@@ -22,6 +21,7 @@ import (
 	"github.com/faultline-dev/faultline/docker/pods/agent"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/nemesis"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
 )
 
@@ -257,8 +257,7 @@ func (d diagnosis) printKernel(p *printer) {
 
 func (d diagnosis) printFaults(p *printer) {
 	environments := []string{onSim, onLocal, onDocker}
-	t := tabwriter.NewWriter(p, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "fault\t"+strings.Join(environments, "\t"))
+	t := render.Table{Head: append([]string{"fault"}, environments...)}
 	var why, pods []string
 	for _, a := range d.Faults {
 		cells := []string{a.Fault}
@@ -275,11 +274,9 @@ func (d diagnosis) printFaults(p *printer) {
 		case reason != "" && d.Missing[onDocker] == "": // the simulator and local processes are the same everywhere
 			why = append(why, fmt.Sprintf("%s on %s: %s", a.Fault, onDocker, reason))
 		}
-		fmt.Fprintln(t, strings.Join(cells, "\t"))
+		t.Rows = append(t.Rows, render.Cells(cells...))
 	}
-	if err := t.Flush(); err != nil {
-		p.err = err
-	}
+	fmt.Fprint(p, render.Document{t}.Text(render.Screen{}))
 	for _, w := range slices.Sorted(maps.Keys(d.Missing)) {
 		p.line("faults are not possible on %s: %s", w, d.Missing[w])
 	}

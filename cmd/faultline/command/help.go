@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 // A helpGroup is a heading of --help, with the names of the commands or flags below it, in their order.
@@ -64,7 +64,7 @@ func (env *Env) printHelp(c *cobra.Command, _ []string) {
 	for paragraph := range strings.SplitSeq(strings.TrimSpace(cmp.Or(c.Long, c.Short)), "\n\n") {
 		isList := strings.Contains("\n"+paragraph, "\n ") || strings.Contains(paragraph, "\t")
 		if !isList && slices.ContainsFunc(strings.Split(paragraph, "\n"), tooWide) {
-			paragraph = strings.Join(phrase.Wrap(paragraph, width-1), "\n")
+			paragraph = strings.Join(render.Document{render.Paragraph(paragraph)}.Lines(render.Screen{Width: width}), "\n")
 		}
 		fmt.Fprintf(w, "%s\n\n", paragraph)
 	}

@@ -137,7 +137,7 @@ func (f *huntFlags) parse(env *Env) (err error) {
 		return exit.Usagef("--findings, --replays and --shrink must not be negative")
 	}
 	f.limits.Shard, f.limits.Replays, f.limits.Shrink = part.Index, cmp.Or(f.limits.Replays, -1), cmp.Or(f.limits.Shrink, -1)
-	return spareInputs(append(inputsOf(f.test), f.limits.Known), output{"--junit", f.junit})
+	return claimOutputs(append(inputsOf(f.test), f.limits.Known), output{"--junit", f.junit})
 }
 
 func (f *huntFlags) run(ctx context.Context, env *Env) error {
@@ -192,7 +192,7 @@ func (env *Env) printHunt(s faultline.Hunt, asJSON bool, junit, html string) (er
 	if asJSON {
 		return errors.Join(err, json.NewEncoder(env.Stdout).Encode(s))
 	}
-	return errors.Join(err, s.WriteText(env.Stdout))
+	return errors.Join(err, env.print(s.Brief(env.screen())))
 }
 
 // mergeHunts prints one summary of the hunts in several folders.

@@ -7,15 +7,13 @@ import (
 	"io"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/internal/hunt/requests"
 	"github.com/faultline-dev/faultline/reports/plain"
-	"github.com/faultline-dev/faultline/reports/verdict"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 // This file has what the packages for pytest, Node.js and JUnit need from `hunt --caller`.
@@ -77,29 +75,9 @@ func answerCaller(w io.Writer, s faultline.Hunt) error {
 	}{s, text.String(), gapsOf(s)})
 }
 
-// gapsOf returns a sentence for each thing that the hunt has not tested, and its warnings.
+// gapsOf returns a line for each limit of the hunt's verdict.
 func gapsOf(s faultline.Hunt) []string {
-	var sentences []string
-	for _, row := range s.Conclusion.Rows {
-		if row.Answer != verdict.NotTested || row.Table == requests.Guarantees { // the situations repeat that table
-			continue
-		}
-		what := row.Name
-		if row.Detail != "" {
-			what += " (" + row.Detail + ")"
-		}
-		sentences = append(sentences, "Not tested: "+what+".")
-	}
-	for _, line := range s.Reach() {
-		if strings.HasPrefix(line, "Not tested") || strings.HasPrefix(line, "Not tried") {
-			sentences = append(sentences, line)
-		}
-	}
-	gaps := []string{} // the packages expect a list, not null
-	for _, sentence := range slices.Concat(sentences, s.Conclusion.Sightings, s.Warnings) {
-		gaps = append(gaps, plain.Clean(sentence))
-	}
-	return gaps
+	return append([]string{}, render.Document{s.Limits}.Lines(render.Screen{})...) // the packages expect a list, not null
 }
 
 // waitsAfterSignal reports whether a caller shows the result by itself after Ctrl-C. The runners of Node.js and Java

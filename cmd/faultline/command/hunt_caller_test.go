@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/internal/hunt/schedules"
-	"github.com/faultline-dev/faultline/reports/verdict"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 func TestCallerGetsFewLinesOfStatusAndEachFinding(t *testing.T) {
@@ -34,15 +33,11 @@ func TestCallerGetsFewLinesOfStatusAndEachFinding(t *testing.T) {
 }
 
 func TestCallerGetsTheGaps(t *testing.T) {
-	s := faultline.Hunt{
-		Warnings:   []string{"An entry is too wide."},
-		Operations: &schedules.Report{Notes: []string{"Not tried: pay from some states.", "Another remark."}},
-	}
-	s.Conclusion.Rows = []verdict.RowAnswer{
-		{Name: "pay", Answer: verdict.Safe},
-		{Name: "refund", Answer: verdict.NotTested, Detail: "it never succeeded"},
-	}
-	want := []string{"Not tested: refund (it never succeeded).", "Not tried: pay from some states.", "An entry is too wide."}
+	s := faultline.Hunt{Limits: render.Statements{
+		{Kind: render.Coverage, Text: "Not tested: refund (it never succeeded)."},
+		{Kind: render.Warning, Text: "An entry is too wide.", Of: []string{"2 runs"}},
+	}}
+	want := []string{"Not tested: refund (it never succeeded).", "Warning: An entry is too wide. [2 runs]"}
 	if got := gapsOf(s); !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
 	}

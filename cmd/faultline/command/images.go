@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"text/tabwriter"
 
 	"github.com/moby/moby/client"
 	"github.com/spf13/cobra"
@@ -15,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/docker"
 	"github.com/faultline-dev/faultline/docker/images"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
 )
 
@@ -109,14 +109,14 @@ func newImagesListCmd(env *Env) *cobra.Command {
 }
 
 func printImages(env *Env, all []images.Image) error {
-	t := tabwriter.NewWriter(env.Stdout, 0, 0, 2, ' ', 0)
-	for _, i := range all {
-		fmt.Fprintf(t, "%s\t%d MB\t%s\n", i.Ref, i.Bytes>>20, i.Created.Format("2006-01-02 15:04"))
-	}
 	if len(all) == 0 {
-		fmt.Fprintln(t, "no images yet; `faultline run` builds the images that it needs, `faultline images build` builds all")
+		return env.print(render.Paragraph("no images yet; `faultline run` builds the images that it needs, `faultline images build` builds all"))
 	}
-	return t.Flush()
+	t := render.Table{Unbroken: true}
+	for _, i := range all {
+		t.Rows = append(t.Rows, render.Cells(i.Ref, fmt.Sprint(i.Bytes>>20, " MB"), i.Created.Format("2006-01-02 15:04")))
+	}
+	return env.print(t)
 }
 
 // withEngine connects to the container engine and calls f.

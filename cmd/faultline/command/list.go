@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -34,7 +35,12 @@ type entry struct {
 	Workloads []string `json:"workloads,omitempty"`
 	// SelfTest marks a suite that tests faultline itself. These come last.
 	SelfTest bool `json:"self_test,omitempty"`
+
+	// title is the name of a checker in results, which can differ from that in JSON.
+	title string
 }
+
+func (e entry) shown() string { return cmp.Or(e.title, e.Name) }
 
 func newListCmd(env *Env) *cobra.Command {
 	list := &cobra.Command{
@@ -96,7 +102,7 @@ func (env *Env) systemEntries() []entry {
 func (env *Env) checkerEntries() []entry {
 	var es []entry
 	for _, c := range checks.General() {
-		es = append(es, entry{Name: c.Name, Doc: c.Doc})
+		es = append(es, entry{Name: c.Name, Doc: c.Doc, title: checks.Title(c.Name)})
 	}
 	users := map[string][]string{}
 	for _, w := range env.Workloads {

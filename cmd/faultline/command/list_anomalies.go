@@ -2,10 +2,10 @@ package command
 
 import (
 	"fmt"
-	"io"
 
 	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/checker/anomaly/guide"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 func anomalyEntries() []entry {
@@ -17,16 +17,14 @@ func anomalyEntries() []entry {
 	return es
 }
 
-// printGuide prints the example, the usual causes and the next step of an anomaly.
-func printGuide(w io.Writer, g *guide.Entry, width int) {
-	const indent = "  "
-	fmt.Fprintln(w)
-	hang(w, "", "Example. "+guide.HowToRead, width)
+// guideOf returns the example, the usual causes and the next step of an anomaly.
+func guideOf(g *guide.Entry) render.Document {
+	d := render.Document{render.Gap{}, render.Paragraph("Example. " + guide.HowToRead)}
 	for i, step := range g.Example {
-		hang(w, fmt.Sprintf("%s%d. ", indent, i+1), step, width)
+		d = append(d, hanging(fmt.Sprintf("  %d. ", i+1), step))
 	}
 	for _, part := range [][2]string{{"What is wrong", g.Why}, {"Usual causes", g.Causes}, {"Next step", g.Next}} {
-		fmt.Fprintf(w, "\n%s\n", part[0])
-		hang(w, indent, part[1], width)
+		d = append(d, render.Section{Title: part[0], Body: render.Document{render.Paragraph(part[1])}})
 	}
+	return d
 }

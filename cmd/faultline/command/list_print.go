@@ -5,13 +5,11 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
-	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/options"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
 )
 
@@ -32,16 +30,12 @@ func (l listing) command(env *Env, asJSON *bool) *cobra.Command {
 				return err
 			case *asJSON:
 				return printJSON(env.Stdout, entries)
-			case len(names) > 0 && entries[0].Guide != nil:
-				printDetails(env.Stdout, entries, env.width())
-			case env.width() == 0:
-				return printTable(env.Stdout, entries)
+			case env.width() == 0 && (len(names) == 0 || entries[0].Guide == nil):
+				return env.print(tableOf(entries))
 			case len(names) == 0:
-				l.printOverview(env.Stdout, entries, env.width())
-			default:
-				printDetails(env.Stdout, entries, env.width())
+				return env.print(l.overview(entries))
 			}
-			return nil
+			return detailsOf(entries, env.width()).WriteText(env.Stdout, render.Screen{Width: env.width()})
 		},
 	}
 }
@@ -54,7 +48,7 @@ func (l listing) choose(names []string) ([]entry, error) {
 	}
 	var chosen []entry
 	for _, name := range names {
-		i := slices.Index(namesOf(all), name)
+		i := slices.IndexFunc(all, func(e entry) bool { return e.Name == name || e.shown() == name })
 		if i < 0 {
 			return nil, exit.Usagef("%w", options.Unknown(l.noun, name, namesOf(all)))
 		}
@@ -65,87 +59,86 @@ func (l listing) choose(names []string) ([]entry, error) {
 
 func namesOf(entries []entry) (names []string) {
 	for _, e := range entries {
-		names = append(names, e.Name)
+		names = append(names, e.shown())
 	}
 	return names
 }
 
-// printTable prints one line for each entry, variant and option, for programs such as grep.
-func printTable(w io.Writer, entries []entry) error {
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+// tableOf returns one line for each entry, variant and option, for programs such as grep.
+func tableOf(entries []entry) render.Table {
+	t := render.Table{Unbroken: true}
+	add := func(name, text string) { t.Rows = append(t.Rows, render.Cells(name, text)) }
 	for _, e := range entries {
-		fmt.Fprintf(table, "%s\t%s\n", e.Name, e.Doc)
+		add(e.shown(), e.Doc)
 		if len(e.Workloads) > 0 {
-			fmt.Fprintf(table, "\t  --workload %s\n", strings.Join(e.Workloads, "|"))
+			add("", "  --workload "+strings.Join(e.Workloads, "|"))
 		}
 		if len(e.Versions) > 0 {
-			fmt.Fprintf(table, "\t  --version %s\n", strings.Join(e.Versions, "|"))
+			add("", "  --version "+strings.Join(e.Versions, "|"))
 		}
 		for _, a := range e.Args {
-			fmt.Fprintf(table, "\t  %s:%s  %s\n", e.Name, a.Name, a.Doc)
+			add("", "  "+e.Name+":"+a.Name+"  "+a.Doc)
 		}
 		for _, o := range e.Options {
-			fmt.Fprintf(table, "\t  %s  %s\n", optionUsage(o), optionDoc(o))
+			add("", "  "+optionUsage(o)+"  "+optionDoc(o))
 		}
 	}
-	return table.Flush()
+	return t
 }
 
-// printOverview prints the entries without their variants and options.
-func (l listing) printOverview(w io.Writer, entries []entry, width int) {
-	column := 0
+// overview returns the entries without their variants and options.
+func (l listing) overview(entries []entry) render.Document {
+	var table, selfTests render.Table
+	var hint string
 	for _, e := range entries {
-		column = max(column, utf8.RuneCountInString(e.Name))
-	}
-	for i, e := range entries {
-		if e.SelfTest && i > 0 && !entries[i-1].SelfTest {
-			fmt.Fprintln(w, "\nThese suites test faultline itself, and what its manual says:")
-		}
-		hang(w, fmt.Sprintf("%-*s  ", column, e.Name), e.Doc, width)
+		row := render.Cells(e.shown(), e.Doc)
 		if len(e.Workloads) > 0 {
-			hang(w, strings.Repeat(" ", column)+"  workloads: ", strings.Join(e.Workloads, ", "), width)
+			row[1].Notes = render.Cells("workloads: " + strings.Join(e.Workloads, ", "))
+		}
+		if e.SelfTest {
+			selfTests.Rows = append(selfTests.Rows, row)
+		} else {
+			table.Rows = append(table.Rows, row)
+		}
+		if e.Guide != nil {
+			hint = "Add a name to see an example and the usual causes: faultline list anomalies stale-read"
+		} else if hint == "" && len(e.Options) > 0 {
+			hint = "Add a name to see its options: faultline list " + l.name + " " + e.Name
 		}
 	}
-	if i := slices.IndexFunc(entries, func(e entry) bool { return len(e.Options) > 0 }); i >= 0 {
-		fmt.Fprintln(w)
-		hang(w, "", fmt.Sprintf("Add a name to see its options: faultline list %s %s", l.name, entries[i].Name), width)
-	}
-	if len(entries) > 0 && entries[0].Guide != nil {
-		fmt.Fprintln(w)
-		hang(w, "", "Add a name to see an example and the usual causes: faultline list anomalies stale-read", width)
-	}
+	own := render.Section{Title: "These suites test faultline itself, and what its manual says:", Body: render.Document{selfTests}}
+	return render.Document{table, own, render.Gap{}, render.Paragraph(hint)}
 }
 
-// printDetails prints the entries with their versions, variants, options and guides.
-func printDetails(w io.Writer, entries []entry, width int) {
+// detailsOf returns the entries with their versions, variants, options and guides.
+func detailsOf(entries []entry, width int) (d render.Document) {
 	const indent = "      "
-	for i, e := range entries {
-		if i > 0 && e.Guide != nil {
-			fmt.Fprintln(w)
+	add := func(head, text string) {
+		if text != "" {
+			d = append(d, hanging(head, text))
 		}
-		hang(w, e.Name+"  ", e.Doc, width)
+	}
+	for _, e := range entries {
+		add(e.shown()+"  ", e.Doc)
 		if e.Guide != nil {
-			printGuide(w, e.Guide, width)
+			d = append(d, guideOf(e.Guide))
 		}
-		if len(e.Workloads) > 0 {
-			hang(w, "  --workload ", strings.Join(e.Workloads, ", "), width)
-		}
-		if len(e.Versions) > 0 {
-			hang(w, "  --version ", strings.Join(e.Versions, ", "), width)
-		}
+		add("  --workload ", strings.Join(e.Workloads, ", "))
+		add("  --version ", strings.Join(e.Versions, ", "))
 		for _, a := range e.Args {
-			fmt.Fprintf(w, "  %s:%s\n", e.Name, a.Name)
-			hang(w, indent, a.Doc, width)
+			add("  ", e.Name+":"+a.Name)
+			add(indent, a.Doc)
 		}
 		for _, o := range e.Options {
 			usage := optionUsage(o)
 			if len("  "+usage) >= width {
 				usage = strings.ReplaceAll(usage, "|", "| ") // lines break at spaces
 			}
-			hang(w, "  ", usage, width)
-			hang(w, indent, optionDoc(o), width)
+			add("  ", usage)
+			add(indent, optionDoc(o))
 		}
 	}
+	return d
 }
 
 func optionUsage(o options.Option) string {
@@ -163,12 +156,11 @@ func optionDoc(o options.Option) string {
 	return o.Doc + " (default " + o.Default + ")"
 }
 
+func hanging(head, text string) render.Block {
+	return render.Hanging{Head: head, Paragraph: render.Paragraph(text)}
+}
+
 // hang prints text after head, and indents its further lines as far. A width of 0 gives one line.
 func hang(w io.Writer, head, text string, width int) {
-	const narrowest = 20 // columns of text; fewer would be unreadable
-	lines := []string{head + text}
-	if width > 0 {
-		lines = phrase.Hang(head, text, max(narrowest, width-1-utf8.RuneCountInString(head)))
-	}
-	fmt.Fprintln(w, strings.Join(lines, "\n"))
+	fmt.Fprint(w, render.Document{hanging(head, text)}.Text(render.Screen{Width: width}))
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/internal/suites"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 func TestListShowsAllCheckers(t *testing.T) {
@@ -35,11 +36,10 @@ func TestListShowsAllCheckers(t *testing.T) {
 // TestConformanceSuite checks that the generated suite is valid, and that it contains the overrides
 // of systems and workloads.
 func TestSuitesForUsersStandApart(t *testing.T) {
-	var out strings.Builder
-	listing{name: "suites"}.printOverview(&out, suiteEntries(), 100)
-	users, own, _ := strings.Cut(out.String(), "These suites test faultline itself")
-	if !strings.Contains(users, "\nredis ") || strings.Contains(users, "\nci ") || !strings.Contains(own, "\nci ") {
-		t.Errorf("got\n%s", &out)
+	out := listing{name: "suites"}.overview(suiteEntries()).Text(render.Log())
+	users, own, _ := strings.Cut(out, "These suites test faultline itself")
+	if !strings.Contains(users, "\nredis ") || strings.Contains(users, "\nci ") || !strings.Contains(own, "\n  ci ") {
+		t.Errorf("got\n%s", out)
 	}
 	for _, e := range suiteEntries() {
 		if e.Doc == "" {
@@ -61,5 +61,17 @@ func TestConformanceSuite(t *testing.T) {
 		return c.Test.System == "cassandra" && c.Test.Rate == 10 && c.Test.Options["timeout"] == "5s" && c.Test.Options["hold"] == "300ms"
 	}) {
 		t.Error("no case has the overrides of both cassandra and lock")
+	}
+}
+
+func TestCheckersHaveTheNamesOfTheResults(t *testing.T) {
+	for stored, shown := range map[string]string{"power": "coverage", "ladder": "models"} {
+		for _, name := range []string{stored, shown} {
+			text, _ := printed("list", "checkers", name)
+			asJSON, _ := printed("list", "checkers", name, "--json")
+			if !strings.HasPrefix(text, shown+"  ") || !strings.Contains(asJSON, `"name": "`+stored+`"`) {
+				t.Errorf("%s: got %s and %s", name, text, asJSON)
+			}
+		}
 	}
 }

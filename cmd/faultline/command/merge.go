@@ -55,7 +55,7 @@ a test could not be performed.`,
 }
 
 func merge(ctx context.Context, env *Env, f mergeFlags, args []string) error {
-	if err := spareInputs(args, output{"--junit", f.junit}, output{"--html", f.html}); err != nil {
+	if err := claimOutputs(args, output{"--junit", f.junit}, output{"--html", f.html}); err != nil {
 		return err
 	}
 	w, stop := env.watchInput(args...)
@@ -86,7 +86,7 @@ func merge(ctx context.Context, env *Env, f mergeFlags, args []string) error {
 	if f.json {
 		return errors.Join(err, json.NewEncoder(env.Stdout).Encode(sum))
 	}
-	return errors.Join(err, sum.WriteText(env.Stdout))
+	return errors.Join(err, env.print(sum.Text(env.screen())))
 }
 
 func readShards(stdin io.Reader, canary bool, args []string) (shards.Summary, error) {

@@ -18,6 +18,21 @@ import (
 // An output is a flag that names a file to write. The path is "" if the user has not given the flag.
 type output struct{ flag, path string }
 
+// claimOutputs removes the results of an earlier command, unless spareInputs objects. So if this command is killed, CI
+// cannot publish an old pass.
+func claimOutputs(inputs []string, outputs ...output) error {
+	if err := spareInputs(inputs, outputs...); err != nil {
+		return err
+	}
+	for _, out := range outputs {
+		info, err := os.Lstat(out.path)
+		if err == nil && info.Mode().IsRegular() && !isStepSummary(out.path) && os.Remove(out.path) != nil {
+			_ = os.Truncate(out.path, 0) // a container may have mounted the file; writeFile reports other problems
+		}
+	}
+	return nil
+}
+
 // spareInputs returns an error if an output would overwrite a file that the command reads. The input "-" stands for
 // standard input, and a folder for all its files except reports.
 func spareInputs(inputs []string, outputs ...output) error {

@@ -51,7 +51,7 @@ and changes nothing in the run's folder.`,
 			if f.html != "" && (len(args) > 1 || f.open || hunt.Is(args[0])) {
 				return exit.Usagef("--html writes the page of one run; name one run, and leave out --open")
 			}
-			if err := spareInputs(args, output{"--html", f.html}); err != nil {
+			if err := claimOutputs(args, output{"--html", f.html}); err != nil {
 				return err
 			}
 			var stop func()

@@ -165,6 +165,8 @@ func (s *sweep) report() error {
 	if s.v.json {
 		return json.NewEncoder(s.env.Stdout).Encode(s.Sweep)
 	}
+	const limitLines = 8 // the counts must stay on the screen
+	err := s.env.print(s.Statements().Within(limitLines, s.env.screen(), "--json has all."))
 	if s.simulated {
 		s.printSimulated()
 	} else {
@@ -173,7 +175,7 @@ func (s *sweep) report() error {
 	if s.limited {
 		fmt.Fprintf(s.env.Stdout, "last seed: %d\n", s.Last)
 	}
-	return nil
+	return err
 }
 
 func (s *sweep) printSimulated() {

@@ -255,21 +255,25 @@ func suiteWarnings(s suites.Suite) []string {
 func runSuites(ctx context.Context, env *Env, f *suiteFlags, paths []string) error {
 	var all []suites.Suite
 	var err error
-	if f.deployment.given() {
+	files, d := f.resultFiles(), f.deployment
+	inputs := inputsOf(faultline.Test{Config: d.config, Binary: f.release.Binary})
+	inputs = append(inputs, append(suites.Expand(paths), d.compose, d.tolerance.Known)...)
+	if d.given() {
+		if err := files.claim(inputs, f.dry); err != nil { // planning starts the servers, which takes a while
+			return err
+		}
 		all = make([]suites.Suite, 1)
 		all[0], err = deploymentSuite(ctx, env, f, paths[0])
 	} else {
 		err = untilSignal(ctx, func() (err error) { all, err = readSuites(env, f, paths); return err })
 	}
 	if err != nil {
-		return err
+		return cmp.Or(err, files.claim(inputs, f.dry))
 	}
-	files := f.resultFiles()
-	inputs := append(inputsOf(testsOf(all)...), f.deployment.compose, f.deployment.tolerance.Known)
 	for _, s := range all {
 		inputs = append(inputs, s.File)
 	}
-	if err := files.spare(inputs); err != nil {
+	if err := files.claim(append(inputs, inputsOf(testsOf(all)...)...), f.dry); err != nil {
 		return err
 	}
 	if f.dry && f.deployment.given() {

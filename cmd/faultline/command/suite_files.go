@@ -41,12 +41,16 @@ func inTurn(write func(suites.Summary, io.Writer) error) func(io.Writer, ...suit
 	}
 }
 
-// spare returns an error if one of the files is an input.
-func (files resultFiles) spare(inputs []string) (err error) {
+// claim is claimOutputs for all files. A dry run leaves them alone.
+func (files resultFiles) claim(inputs []string, dry bool) error {
+	var outputs []output
 	for _, file := range files {
-		err = errors.Join(err, spareInputs(inputs, file.output))
+		outputs = append(outputs, file.output)
 	}
-	return err
+	if dry {
+		return spareInputs(inputs, outputs...)
+	}
+	return claimOutputs(inputs, outputs...)
 }
 
 // draft writes the verdicts before the experiments, since CI may kill the command during those. It leaves out pipes and
