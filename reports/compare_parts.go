@@ -115,7 +115,7 @@ func (g Group) byWorkload() (all []Group) {
 			own = g.ofWorkload(name)
 		}
 		for _, r := range own.Runs {
-			own.damage = append(own.damage, damageCounts([]rundir.Results{r}))
+			own.damage = append(own.damage, r.DamageCounts())
 		}
 		all = append(all, own)
 	}

@@ -64,7 +64,7 @@ func (c CaseSummary) rates() string {
 			continue
 		}
 		n++
-		for name := range o.Results.AnomalyCounts() {
+		for name := range o.Results.DamageCounts() {
 			in[name]++
 		}
 	}
