@@ -64,11 +64,10 @@ type Outcome struct {
 // Try is an attempt at a run whose verdict was unknown, whose machine was overloaded, or in which a deployment did
 // not fail over. The run was then repeated with the same seed.
 type Try struct {
-	Why    string        `json:"why"`
-	Folder string        `json:"folder,omitempty"`
-	Took   time.Duration `json:"took_ns"`
-	// Verdict is that of the attempt. It is unknown in the journals of older releases.
-	Verdict checker.Verdict `json:"verdict,omitzero"`
+	Why     string          `json:"why"`
+	Folder  string          `json:"folder,omitempty"`
+	Took    time.Duration   `json:"took_ns"`
+	Verdict checker.Verdict `json:"verdict,omitzero"` // unknown in the journals of older releases
 	// Overloaded is set if the run was repeated because of the machine's load.
 	Overloaded bool `json:"overloaded,omitempty"`
 	// NoWinner is set if it was repeated because its election may have had no winner by chance.

@@ -123,10 +123,7 @@ func (e Expect) Met(r rundir.Results) bool { return e.fits(r) && e.untested(r) =
 
 // fits reports whether the verdicts and the anomalies are as expected.
 func (e Expect) fits(r rundir.Results) bool {
-	accepted := r.Verdict == e.Verdict || e.tolerates(r)
-	if e.Any {
-		accepted = r.Verdict != checker.Unknown
-	}
+	accepted := e.Any && r.Verdict != checker.Unknown || !e.Any && r.Verdict == e.Verdict || e.tolerates(r)
 	if r.Error != "" || !accepted || e.breaksPromise(r) {
 		return false
 	}

@@ -23,12 +23,11 @@ import (
 // Session performs jobs: it creates their clusters and folders. Its fields are explained at
 // faultline.Lab.
 type Session struct {
-	Folder, Program string
-	Suite           string
-	Keep            *Keeper
-	NoSecondOpinion bool
-	Progress        func(live.Snapshot)
-	Log, Warn       func(text string)
+	Folder, Program, Suite string
+	Keep                   *Keeper
+	NoSecondOpinion        bool
+	Progress               func(live.Snapshot)
+	Log, Warn              func(text string)
 
 	// ProcedureOf returns the procedure that performs a job, or nil for the default. An error means that the job
 	// does not fit the workload. ProcedureOf may be nil if all jobs are random runs.
