@@ -117,9 +117,9 @@ func compareRuns(ctx context.Context, env *Env, f *compareFlags, args []string) 
 	if f.verbose {
 		figures = c.Figures()
 	} else {
-		c.Limits = c.Limits.Within(limitLines, render.Log(), "--verbose lists them all.")
+		c.Limits = c.Limits.Within(limitLines, env.screen(), "--verbose lists them all.")
 	}
-	return render.Document{c.Document(), figures, base.Document()}.WriteText(env.Stdout, render.Log())
+	return env.print(render.Document{c.Document(), figures, base.Document()})
 }
 
 // limitLines leaves room for a table on the same screen.

@@ -24,7 +24,7 @@ func (env *Env) printMatrix(asJSON bool, asSuite string) error {
 	for _, c := range cells {
 		table.Rows = append(table.Rows, render.Cells(c.System, c.Workload, strings.Join(c.Mode(), " "), c.Doc))
 	}
-	return render.Document{table}.WriteText(env.Stdout, render.Log())
+	return env.print(table)
 }
 
 // The values of --suite: all supported combinations, or one for each system and workload.
