@@ -27,10 +27,13 @@ func (f Failure) document(link string) render.Document {
 }
 
 func reportPath(folder, link string) render.Path {
-	if folder == "" {
+	switch {
+	case folder == "":
 		return render.Path{}
+	case link != "": // the page may be sent alone
+		return render.Path{Label: "Report", Text: "Open the run's report, with the evidence.", Link: link}
 	}
-	return render.Path{Label: "Report", Text: filepath.Join(folder, rundir.IndexFile), Link: link}
+	return render.Path{Label: "Report", Text: filepath.Join(folder, rundir.IndexFile)}
 }
 
 // failure describes a case that has not passed. It returns nil if the case has passed or was not run.

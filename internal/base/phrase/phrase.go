@@ -41,33 +41,6 @@ func Thousands(n int) string {
 	return s
 }
 
-// Wrap breaks s at spaces into lines of at most width runes.
-func Wrap(s string, width int) []string {
-	var lines []string
-	line := ""
-	for word := range strings.FieldsSeq(s) {
-		if line != "" && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > width {
-			lines = append(lines, line)
-			line = ""
-		}
-		if line != "" {
-			line += " "
-		}
-		line += word
-	}
-	return append(lines, line)
-}
-
-// Hang wraps s at width runes and puts head before it. Further lines are indented as far as the first.
-func Hang(head, s string, width int) []string {
-	lines := Wrap(s, width)
-	for i, line := range lines {
-		lines[i] = head + line
-		head = strings.Repeat(" ", utf8.RuneCountInString(head))
-	}
-	return lines
-}
-
 // Seconds returns a measured time such as "2.1 s".
 func Seconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
 

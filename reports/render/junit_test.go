@@ -1,4 +1,4 @@
-package junit_test
+package render_test
 
 import (
 	"bytes"
@@ -6,17 +6,18 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/internal/tests/junittest"
-	"github.com/faultline-dev/faultline/reports/junit"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
-func TestWriteKeepsToTheRules(t *testing.T) {
+func TestJUnitKeepsToTheRules(t *testing.T) {
 	t.Parallel()
-	s := junit.Suite{Name: "s", Time: junit.Seconds(1500), Properties: &junit.Properties{All: []junit.Property{{Name: "a", Value: "<b>"}}}}
-	s.Add(junit.Case{Name: "passes"})
-	s.Add(junit.Case{Name: "fails", Failure: &junit.Problem{Message: "m", Type: "t", Text: "]]> &"}, Out: "out"})
-	s.Add(junit.Case{Name: "breaks", Error: &junit.Problem{}})
+	s := render.TestSuite{Name: "s", Took: 1500, Properties: [][2]string{{"a", "<b>"}}, Cases: []render.TestCase{
+		{Name: "passes"},
+		{Name: "fails", Problem: render.Failure, Message: "m", Type: "t", Body: render.Document{render.Paragraph("]]> &")}, Out: render.Document{render.Paragraph("out")}},
+		{Name: "breaks", Problem: render.Error},
+	}}
 	var b bytes.Buffer
-	if err := junit.Write(&b, "", []junit.Suite{s, {Name: "empty"}}); err != nil {
+	if err := render.WriteJUnit(&b, "", s, render.TestSuite{Name: "empty"}); err != nil {
 		t.Fatal(err)
 	}
 	if err := junittest.Check(b.Bytes()); err != nil {
@@ -24,7 +25,7 @@ func TestWriteKeepsToTheRules(t *testing.T) {
 	}
 	for was, is := range map[string]string{
 		`tests="3"`: `tests="4"`, `failures="1"`: `failures="one"`, `<testcase name="passes"`: `<testcase title="passes"`,
-		`<property name="a" value`: `<property value`, "<system-out>out</system-out>": "<output>out</output>", "</testsuites>": "</testsuites><x/>",
+		`<property name="a" value`: `<property value`, "<system-out>out&#xA;</system-out>": "<output>out</output>", "</testsuites>": "</testsuites><x/>",
 		`<error message="" type=""></error>`: "", `time="0.000"`: `time="0 s"`,
 	} {
 		bad := strings.Replace(b.String(), was, is, 1)
