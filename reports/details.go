@@ -8,11 +8,9 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/checker/anomaly/checks"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/sequence"
@@ -21,7 +19,6 @@ import (
 // The most that the full text and Markdown show. The page has more.
 const (
 	textAnomalies = 3
-	textFaults    = 12
 	textEdges     = 20
 )
 
@@ -33,20 +30,32 @@ func (x report) details(statements render.Statements, s render.Screen) render.Do
 		roundsSection(r), x.storySection(), statements, experimentsSection(x.account.experiments),
 		render.Gap{}, render.Code(sequence.Lines(shownExchanges(r))), crashSection(r.CrashState),
 		render.Section{Title: "workloads", Body: render.Document{x.workloadTable()}},
-		x.anomalySections(s), faultSection(r), pathSection(r),
+		x.anomalySections(s), folded("faults", shortened(faultTable(r), 2)), folded("exercised", factLines(pathFacts(r))),
 	}
 	for _, w := range x.workloads {
-		d = append(d, checkSection(w.r, x.titled("checks", w)), modelSection(w.r, x.titled("consistency", w)))
+		models := modelTable(w.r, func([]int) []eventLink { return nil })
+		d = append(d, folded(x.titled("checks", w), shortened(checkTable(w.r), 3)))
+		if models.Rows != nil {
+			d = append(d, folded(x.titled("consistency", w), shortened(models, len(models.Head)-1), factLines(endFacts(w.r))))
+		}
+	}
+	return d
+}
+
+// folded returns a section that Markdown shows only on demand.
+func folded(title string, body ...render.Block) render.Section {
+	return render.Section{Title: title, Body: body, Folded: true}
+}
+
+func factLines(facts []fact) (d render.Document) {
+	for _, f := range facts {
+		d = append(d, render.Paragraph(f.Name+": "+f.Value))
 	}
 	return d
 }
 
 func (x report) storySection() render.Section {
 	return render.Section{Title: "what happened", Body: render.Document{x.account.events()}}
-}
-
-func verdictBadge(v checker.Verdict, text string) render.Cell {
-	return render.Cell{Text: text, Tone: render.Tone(v.String()), Badge: true}
 }
 
 // workloadTable has the verdict of each workload of a run that has several.
@@ -113,76 +122,6 @@ func faultWords(f rundir.Fault) string {
 		end = clock(f.End)
 	}
 	return faultName(f) + labelled(" of ", strings.Join(f.Targets, ", ")) + " (" + clock(f.Start) + " – " + end + ")"
-}
-
-// folded returns a table that Markdown shows only on demand.
-func folded(title string, t render.Table) render.Section {
-	return render.Section{Title: title, Body: render.Document{t}, Folded: true}
-}
-
-func faultSection(r rundir.Results) render.Section {
-	var t render.Table
-	for i, f := range r.Faults {
-		if i == textFaults {
-			t.Rows = append(t.Rows, render.Cells("and "+phrase.Thousands(len(r.Faults)-i)+" more", ""))
-			break
-		}
-		effect, end := render.Cell{Text: "took effect"}, "reverted"
-		if !f.Bit {
-			effect = render.Cell{Text: "did not take effect", Tone: render.Unsure}
-		} else if f.Relevant != nil {
-			effect = render.Cell{Text: "took effect, but no result depends on it", Tone: render.Unsure}
-		}
-		if !f.Healed {
-			end, effect.Tone = "revert not verified", render.Unsure
-		}
-		effect.Text += ", " + end
-		t.Rows = append(t.Rows, []render.Cell{{Text: faultWords(f)}, effect})
-	}
-	return folded("faults", t)
-}
-
-func pathSection(r rundir.Results) render.Section {
-	var t render.Table
-	for _, f := range pathFacts(r) {
-		t.Rows = append(t.Rows, render.Cells(f.Name, f.Value))
-	}
-	return folded("exercised", t)
-}
-
-func checkSection(r rundir.Results, title string) render.Section {
-	var t render.Table
-	for _, c := range shownChecks(r) {
-		if r.Verdict == checker.Invalid && c.Checker == "power" {
-			c.Reason = "" // an anomaly needs no more coverage
-		}
-		remarks := join(checks.Doc(c.Checker), labelled("– ", c.Reason))
-		t.Rows = append(t.Rows, []render.Cell{{Text: checks.Title(c.Checker)}, verdictBadge(c.Verdict, c.Verdict.String()), {Text: remarks}})
-	}
-	return folded(title, t)
-}
-
-func modelSection(r rundir.Results, title string) render.Section {
-	columns := modelColumns(r)
-	if len(columns) == 0 {
-		return render.Section{}
-	}
-	t := render.Table{Head: []string{"model"}}
-	for _, c := range columns {
-		t.Head = append(t.Head, c.scope)
-	}
-	for _, name := range modelNames(columns) {
-		row := render.Cells(name)
-		for _, c := range columns {
-			row = append(row, render.Cell{Text: c.text(name)})
-		}
-		t.Rows = append(t.Rows, row)
-	}
-	section := folded(title, t)
-	for _, f := range endFacts(r) {
-		section.Body = append(section.Body, render.Paragraph(f.Name+": "+f.Value+"."))
-	}
-	return section
 }
 
 // ladderNames returns the names of all consistency models, followed by those of all isolation

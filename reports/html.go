@@ -49,8 +49,6 @@ func Style() string { return indexStyle }
 const (
 	pageAnomalies = 10   // maximum number of anomalies described in full
 	pageMore      = 300  // maximum number of anomalies on the page
-	pageFaults    = 400  // maximum number of rows in the table of faults
-	openFaults    = 12   // number of fault rows shown before the table is expanded
 	pageRaw       = 4000 // maximum number of characters shown of an event
 )
 
@@ -71,8 +69,7 @@ type page struct {
 	Story                      *pageStory
 	Rows                       []workloadRow
 	Workloads                  []*pageWorkload
-	Faults, MoreFaults         []pageFault
-	FaultsLeft                 string
+	Faults, Rounds             render.Document
 	Foreign                    bool // the history is from another tool
 	Clocks                     *clocks
 	Described                  []pageNode
@@ -81,7 +78,6 @@ type page struct {
 	SpaceTime, Requests        template.HTML
 	Crash                      *rundir.CrashState
 	SpaceTimeLeft              string
-	Rounds                     *roundTables
 	Reach                      *reach.Figure
 	Footer                     string
 	SuitePage                  string        // the address of the page of the run's suite, or ""
@@ -128,13 +124,6 @@ type opRow struct {
 	Culprit                                              bool
 }
 
-type pageFault struct {
-	Fault, On, From, To string
-	Color               int
-	Bit, Healed         bool
-	Evidence, Gone      []fact
-}
-
 type strip struct {
 	Name  string
 	Color int
@@ -144,28 +133,6 @@ type strip struct {
 type nodeCharts struct {
 	Node, Text    string
 	Latency, Rate chart
-}
-
-type countRow struct {
-	Name                  string
-	Total, OK, Fail, Info string
-	Share                 string
-}
-
-type recoveryRow struct {
-	Fault, From, Attempts, Share, P50, P99, Outage, Recovery string
-	Color                                                    int
-}
-
-type rung struct {
-	Name, What, Why string
-	Verdicts        []string    // one for each of page.Scopes
-	Named           []eventLink // the operations that Why mentions
-}
-
-type pageCheck struct {
-	Checker, Doc, Engine, Verdict, Ops, Time, Reason string
-	Figures                                          []fact
 }
 
 // WriteHTML writes the report as a self-contained HTML page. For a history from another tool, s
@@ -253,13 +220,13 @@ func (p *page) cluster() {
 	s, r := first.src, first.R
 	p.Paths = pathFacts(r)
 	p.Crash = r.CrashState
-	p.Rounds = newRoundTables(r)
+	p.Rounds = roundsOnPage(r)
 	p.Requests = sequence.HTML(shownExchanges(r))
 	p.describeNodes(s.Dir)
 	if p.R.Verdict != checker.Valid {
 		p.Notable = notableLogs(s.Dir, r.Started)
 	}
-	p.faults(r.Faults)
+	p.Faults = unfolding(faultTable(r))
 	p.SpaceTime, p.SpaceTimeLeft = spaceTime(s)
 	if first.HasOps {
 		s.Results.Outages = p.R.Outages // the longest outage may be that of another workload

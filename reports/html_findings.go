@@ -4,25 +4,12 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
 )
-
-// evidenceWords returns the measurements of a fault in one line.
-func evidenceWords(v any) string {
-	var words []string
-	for _, f := range evidence(v) {
-		words = append(words, strings.TrimSpace(f.Name+" "+f.Value))
-	}
-	if len(words) == 0 {
-		return ""
-	}
-	return "; measured: " + plain.Clip(strings.Join(words, ", "), 160)
-}
 
 // anomalies adds a card for each incident. resultsFile has the anomalies for which the page has no room.
 func (p *pageWorkload) anomalies(resultsFile string) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -19,20 +20,16 @@ type pageWorkload struct {
 	Anomalies    []*pageAnomaly // the witnesses of all incidents
 	MoreText     string
 	// HasOps says whether the history has operations with times. Untimed is set if the history has no times.
-	HasOps, Untimed        bool
-	Strips                 []strip
-	Latency, Rate          chart
-	NodeCharts             []nodeCharts
-	Objects                *objects
-	Nodes, Kinds           []countRow
-	Recovery, MoreRecovery []recoveryRow
-	Errors                 []*repeated
-	Ladder                 []rung
-	Scopes                 []string
-	Undone                 consistency.Undone
-	Staleness              []fact
-	Checks                 []pageCheck
+	HasOps, Untimed bool
+	Strips          []strip
+	Latency, Rate   chart
+	NodeCharts      []nodeCharts
+	Objects         *objects
+	Models          render.Document
+	Undone          consistency.Undone
+	Staleness       []fact
 
+	errors  []*repeated
 	src     Source
 	colors  map[string]int
 	length  time.Duration
@@ -50,10 +47,9 @@ func newPageWorkload(x report, position int, colors map[string]int) *pageWorkloa
 	p.Untimed = h != nil && !h.HasTimes()
 	p.HasOps = h != nil && h.Len() > 0 && !p.Untimed
 	p.anomalies(x.resultsFile(own))
-	p.counts()
-	p.checks()
+	p.Models, p.Staleness = render.Document{modelTable(p.R, p.named)}, p.staleness()
 	if h != nil {
-		p.Errors = clientErrors(h, pageErrors)
+		p.errors = clientErrors(h, pageErrors)
 	}
 	if p.HasOps {
 		p.length = faults.Last(h)
@@ -119,7 +115,7 @@ func (p *page) WithObjects() []*pageWorkload {
 
 // WithModels returns the workloads for the section "Consistency".
 func (p *page) WithModels() []*pageWorkload {
-	return p.having(func(w *pageWorkload) bool { return len(w.Ladder)+len(w.Staleness) > 0 })
+	return p.having(func(w *pageWorkload) bool { return w.Models.HTML() != "" || len(w.Staleness) > 0 })
 }
 
 // FirstAnomalyOf returns the anchor of a workload's first anomaly, or "".

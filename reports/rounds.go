@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/internal/base/phrase"
-	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
@@ -21,42 +20,57 @@ const (
 	pageRounds = 1000
 )
 
-// A roundRow describes one round.
-type roundRow struct {
-	No          int
-	Start, Text string
-	Nodes       []roundCell
-	Differ      bool
+// roundTable has a column for each node, which says whether that was the leader, connected or away.
+func roundTable(rounds []rundir.Round, first int) render.Table {
+	t := render.Table{Head: []string{"round", "what happened", "from"}, Class: "rounds"}
+	for i, r := range rounds {
+		nodes := slices.Sorted(slices.Values(slices.Concat(r.Connected, r.Away)))
+		if i == 0 {
+			t.Head = append(t.Head, nodes...)
+		}
+		row := render.Cells(strconv.Itoa(first+i+1), roundWords(r), clock(r.Start))
+		if r.Differ {
+			row[1].Tone = render.Bad
+		}
+		for _, node := range nodes {
+			cell := render.Cell{Text: "connected"}
+			if node == r.Leader {
+				cell = render.Cell{Text: "leader", Tone: render.Good}
+			} else if slices.Contains(r.Away, node) {
+				cell = render.Cell{Text: "away", Tone: render.Soft}
+			}
+			row = append(row, cell)
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return t
 }
 
-// A roundCell says what a node was in a round: "leader", "connected" or "away".
-type roundCell struct{ Node, State string }
-
-// roundTables has the rounds up to the worst anomaly, and all rounds if there are more.
-type roundTables struct {
-	Summary    string
-	Shown, All []roundRow
+// lastRounds has the rounds that led to the worst anomaly, or else the last ones.
+func lastRounds(r rundir.Results) render.Table {
+	end, shown := len(r.Rounds), verdict.LeadAnomaly(r).Time
+	for end > shownRounds && shown > 0 && r.Rounds[end-1].Start > shown {
+		end--
+	}
+	first := max(0, end-shownRounds)
+	return roundTable(r.Rounds[first:end], first)
 }
 
-// newRoundTables returns nil for a run without rounds.
-func newRoundTables(r rundir.Results) *roundTables {
+func roundsSection(r rundir.Results) render.Section {
+	return render.Section{Title: "rounds", Body: shortened(lastRounds(r), 2)}
+}
+
+// roundsOnPage returns nil for a run without rounds.
+func roundsOnPage(r rundir.Results) render.Document {
 	if len(r.Rounds) == 0 {
 		return nil
 	}
-	t := &roundTables{Summary: roundCounts(r)}
-	end, shown := 1, verdict.LeadAnomaly(r).Time
-	for i, round := range r.Rounds {
-		t.All = append(t.All, newRoundRow(i+1, round))
-		if shown == 0 || round.Start <= shown {
-			end = i + 1
-		}
+	const meaning = " A round changes who is connected, waits until those nodes serve, and compares them. Nodes catch up from the round's leader."
+	d := render.Document{render.Paragraph(roundCounts(r) + meaning), lastRounds(r)}
+	if n := min(len(r.Rounds), pageRounds); n > shownRounds {
+		d = append(d, folded("Rounds 1 to "+strconv.Itoa(n), roundTable(r.Rounds[:n], 0)))
 	}
-	if len(t.All) <= shownRounds {
-		t.Shown, t.All = t.All, nil
-		return t
-	}
-	t.Shown, t.All = t.All[max(0, end-shownRounds):end], t.All[:min(len(t.All), pageRounds)]
-	return t
+	return d
 }
 
 // roundCounts returns a sentence on the rounds of a run, or "" if it has none.
@@ -69,20 +83,6 @@ func roundCounts(r rundir.Results) string {
 		return rounds + ", in which no leader was seen."
 	}
 	return fmt.Sprintf("%s, with %s of the leader.", rounds, phrase.Plural(rundir.LeaderChanges(r.Rounds), "change"))
-}
-
-func newRoundRow(number int, r rundir.Round) roundRow {
-	row := roundRow{No: number, Start: clock(r.Start), Text: roundWords(r), Differ: r.Differ}
-	for _, node := range slices.Sorted(slices.Values(slices.Concat(r.Connected, r.Away))) {
-		cell := roundCell{node, "connected"}
-		if node == r.Leader {
-			cell.State = "leader"
-		} else if slices.Contains(r.Away, node) {
-			cell.State = "away"
-		}
-		row.Nodes = append(row.Nodes, cell)
-	}
-	return row
 }
 
 // roundWords says what has happened in a round.
@@ -100,17 +100,5 @@ func roundWords(r rundir.Round) string {
 	if r.Differ {
 		sentences = append(sentences, "The connected nodes keep returning different data.")
 	}
-	return plain.Clean(strings.Join(sentences, " "))
-}
-
-// roundsSection has the rounds that led to the worst anomaly, or else the last ones.
-func roundsSection(r rundir.Results) render.Section {
-	var list render.Table
-	if tables := newRoundTables(r); tables != nil {
-		list.Head = []string{"round", "what happened"}
-		for _, row := range tables.Shown {
-			list.Rows = append(list.Rows, render.Cells(strconv.Itoa(row.No), row.Text))
-		}
-	}
-	return render.Section{Title: "rounds", Body: render.Document{list}}
+	return strings.Join(sentences, " ")
 }

@@ -209,7 +209,7 @@ func unverifiedFaults(r rundir.Results) string {
 	var faults []string
 	for _, f := range r.Faults {
 		if !f.Bit || f.Relevant != nil {
-			faults = append(faults, faultWords(f)+evidenceWords(f.Evidence)+".")
+			faults = append(faults, faultWords(f)+labelled("; measured: ", plain.Clip(evidence(f.Evidence), explanationRunes/2))+".")
 		}
 	}
 	if more := len(faults) - unverifiedShown; more > 0 {

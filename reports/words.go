@@ -114,9 +114,6 @@ func upper(s string) string {
 	return strings.ToUpper(s[:1]) + s[1:]
 }
 
-// Plural returns n with a noun: "13,848 operations".
-func Plural(n int, noun string) string { return phrase.Plural(n, noun) }
-
 // short formats a duration with up to four digits and a unit: "12.5 ms".
 func short(d time.Duration) string {
 	switch {

@@ -11,13 +11,13 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/linear"
-	"github.com/faultline-dev/faultline/checker/rollback"
 	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/cmd/faultline/recorded"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
@@ -130,13 +130,12 @@ func notesOnRun(r *rundir.Results) []string {
 	if r == nil {
 		return nil
 	}
-	notes := append(slices.Clone(r.Warnings), r.Power.Newer, verdict.BeyondPromise(*r))
+	notes := []string{r.Power.Newer}
 	if c := r.Consistency; c != nil && (c.Level.Weak() || c.Level.Until != "") {
 		notes = append(notes, "checked "+c.Level.String())
 	}
-	for _, x := range r.Rollbacks {
-		notes = append(notes, rollback.Clause(x))
-	}
+	_, limits := reports.Limits(*r, "").Split(render.Note) // the notes on the history follow the anomalies
+	notes = append(notes, render.Document{limits}.Lines(render.Screen{})...)
 	if blame := verdict.Blame(*r); blame != "" {
 		notes = append(notes, fmt.Sprintf("anomalies found: %s. %s", phrase.Thousands(r.Found()), blame))
 	}

@@ -104,7 +104,7 @@ func (s Summary) Sentence() string {
 		}
 	}
 	text := fmt.Sprintf("%s from %s: %d failed; %d of %d cases passed",
-		reports.Plural(s.Runs, "run"), reports.Plural(s.Results, "shard"), failed, count[suites.Expected], len(s.Cases))
+		phrase.Plural(s.Runs, "run"), phrase.Plural(s.Results, "shard"), failed, count[suites.Expected], len(s.Cases))
 	if n := count[suites.ExpectedFailure]; n > 0 {
 		text += fmt.Sprintf(", %d %s", n, verdict.AsExpected)
 	}
