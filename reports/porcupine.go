@@ -100,7 +100,11 @@ func (s *Source) drawable() *drawings.Drawable {
 		return s.Drawable
 	}
 	subject := rundir.SubjectOf(*s.Test, s.Results, s.History)
-	return &drawings.Drawable{Subject: subject, Violations: s.Results.Porcupine.Violations}
+	violations := slices.Clone(s.Results.Porcupine.Violations)
+	for i, v := range violations { // the drawings use the name only in their titles
+		violations[i].Anomaly = s.Results.DamageName(rundir.Anomaly{Anomaly: checker.Anomaly{Name: v.Anomaly}})
+	}
+	return &drawings.Drawable{Subject: subject, Violations: violations}
 }
 
 // violationsInOrder returns the positions of Porcupine's violations, beginning with the anomalies that the page
