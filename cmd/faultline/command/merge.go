@@ -86,7 +86,11 @@ func merge(ctx context.Context, env *Env, f mergeFlags, args []string) error {
 	if f.json {
 		return errors.Join(err, json.NewEncoder(env.Stdout).Encode(sum))
 	}
-	return errors.Join(err, env.print(sum.Text(env.screen())))
+	screen := env.screen()
+	if screen.Piped { // scripts search the log for reasons such as a missing shard
+		screen.Width = 0
+	}
+	return errors.Join(err, sum.Text(screen).WriteText(env.Stdout, screen))
 }
 
 func readShards(stdin io.Reader, canary bool, args []string) (shards.Summary, error) {
