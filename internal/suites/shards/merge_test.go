@@ -381,11 +381,13 @@ func TestAllOutputsOfAMergeHaveTheLimits(t *testing.T) {
 	}}}
 	runWith := func(seed uint64, elections int) faultline.Run {
 		r := run(seed, 0)
-		r.Warnings = []string{"No fault has hit n2."}
+		r.Simulated, r.Warnings = 0, []string{"No fault has hit n2."}
 		r.Paths = []rundir.PathCount{{Name: "snapshots", Never: "no snapshot was sent"}, {Name: "elections", Count: elections, Never: "nobody was elected"}}
 		return r
 	}
-	s, text := merge(t, Merger{}, line(suite)+sweep(1, "", runWith(1, 0))+sweep(2, "", runWith(2, 1))+sweep(3, "", runWith(3, 0)))
+	stored := run(4, 0)
+	stored.Paths = []rundir.PathCount{{Name: "simulated elections", Never: "nobody was elected"}}
+	s, text := merge(t, Merger{}, line(suite)+sweep(1, "", runWith(1, 0), stored)+sweep(2, "", runWith(2, 1))+sweep(3, "", runWith(3, 0)))
 	var page, xml bytes.Buffer
 	if err := errors.Join(s.WriteHTML(&page), s.WriteJUnit(&xml), junittest.Check(xml.Bytes())); err != nil {
 		t.Fatal(err)

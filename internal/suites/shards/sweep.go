@@ -103,7 +103,11 @@ func (s *Sweep) Add(run faultline.Run, err error) (r Result, failed bool) {
 	s.Last = run.Test.Seed
 	s.Operations += run.Ops.Total
 	s.Simulated += run.Simulated
-	s.addLimits(render.TallyOf(reports.Limits(run.Results, run.Folder)), run.Paths)
+	paths := run.Paths
+	if run.Simulated > 0 { // only the few that are stored count their paths, so a sum would miss what the others did
+		paths = nil
+	}
+	s.addLimits(render.TallyOf(reports.Limits(run.Results, run.Folder)), paths)
 	r = Result{
 		Seed: run.Test.Seed, Workload: run.Test.Workload, Verdict: run.Verdict,
 		Anomalies: slices.Sorted(maps.Keys(run.AnomalyCounts())), Run: filepath.ToSlash(run.Folder),
