@@ -227,6 +227,9 @@ func (r *recount) register(calls []*call) {
 			r.staleKeys[c.key], r.firstStale = true, min(r.firstStale, c.to)
 		}
 	}
+	if stale == 0 && returnsToAValue(calls, sure) { // the search reports that once, as a stale read or a contradiction
+		r.add("stale reads", 0, 1)
+	}
 	for _, isStale := range lastAt {
 		mayBeLost = mayBeLost || isStale
 	}
@@ -237,6 +240,23 @@ func (r *recount) register(calls []*call) {
 	}
 	r.add("stale reads", stale, stale)
 	r.add("lost writes", 0, min(stale, 1)*len(sure)) // a partition may have undone a write that a later one has replaced
+}
+
+// returnsToAValue reports whether a read has found a value although an earlier read had found another one after it.
+func returnsToAValue(calls []*call, sure map[*call]int64) bool {
+	for write, by := range sure {
+		value, _ := write.wrote()
+		left := int64(never)
+		for _, c := range calls {
+			switch seen, reads := c.saw(); {
+			case reads && seen == value && c.from > left:
+				return true
+			case reads && seen != value && c.from > by:
+				left = min(left, c.to)
+			}
+		}
+	}
+	return false
 }
 
 // cache counts one key. A get that finds an old value is stale, unless the value had expired or stays until the end.
