@@ -27,6 +27,7 @@ var (
 		regexp.MustCompile(beforeFlag + `(?P<name>--?` + secretsName + `|-[ap]|requirepass|masterauth)` + afterFlag + markedValue),
 		regexp.MustCompile(beforeFlag + `(?:-u|--user)` + afterFlag + `["']?\w+:` + markedValue),
 	}
+	secretOption = regexp.MustCompile(`^` + secretsName + `$`)
 	// notASecret matches the next flag, an operator, a placeholder, and the beginning of a mapping or a text in YAML.
 	notASecret = regexp.MustCompile(`^(--|["']?\{\{|["']?\[hidden:|[{&|;<>#-]*$|\{\w+:$)`)
 	// fromShell matches a value that a shell takes from a variable or from another command.
@@ -52,6 +53,14 @@ func (s *Set) Marked(text string) string {
 		text = b.String() + text[copied:]
 	}
 	return text
+}
+
+// Option is like Marked for the value of an option, whose name can mark all of it as a secret.
+func (s *Set) Option(name, value string) string {
+	if secretOption.MatchString(name) {
+		return s.marked(name, value)
+	}
+	return s.Marked(value)
 }
 
 // withoutClosers removes what follows a value at the end of a list, a quoted script or a command.

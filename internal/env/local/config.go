@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/secrets"
 )
 
 // NodesMax is the maximum number of nodes.
@@ -37,6 +38,8 @@ type Config struct {
 	Bug     string
 	// Seed determines all random choices, for example which frames a degraded link loses.
 	Seed uint64
+	// Secrets get stand-ins in logs and errors. It may be nil.
+	Secrets *secrets.Set
 }
 
 // Names returns the usual names of n nodes: n1, n2, ...

@@ -30,7 +30,7 @@ func Environment() clients.Environment {
 		New: func(_ context.Context, s clients.Setup) (cluster.Cluster, error) {
 			return New(Config{
 				Names: s.Nodes, Ports: s.System.Ports, Framed: s.System.Startup.Framed, Dir: s.Dir, Options: s.Options,
-				Version: s.Version, Bug: s.Bug, Seed: s.Seed,
+				Version: s.Version, Bug: s.Bug, Seed: s.Seed, Secrets: s.System.File.Secrets,
 				Command: func(l cluster.Launch) (cluster.Command, error) {
 					c, err := s.System.Process(l)
 					if err == nil && c.Path == "" {

@@ -191,7 +191,7 @@ func (c *local) place(name string, ports map[string]map[string]*port) error {
 		Listen: map[string]string{}, Dial: map[string]map[string]string{},
 		Options: c.cfg.Options, Version: c.cfg.Version, Bug: c.cfg.Bug, Seed: c.cfg.Seed,
 	}
-	p := &process{name: name, dir: dir, spawn: c.spawn}
+	p := &process{name: name, dir: dir, spawn: c.spawn, secrets: c.cfg.Secrets}
 	for _, spec := range c.cfg.Ports {
 		l.Listen[spec.Name] = ports[name][spec.Name].address()
 		c.owners[l.Listen[spec.Name]] = name
@@ -367,5 +367,5 @@ func (c *local) Logs(_ context.Context, name string) (map[string]io.ReadCloser, 
 	if err != nil {
 		return nil, fmt.Errorf("local: cannot open the log of %s: %w", name, err)
 	}
-	return map[string]io.ReadCloser{logName: f}, nil
+	return map[string]io.ReadCloser{logName: c.cfg.Secrets.Log(f)}, nil
 }

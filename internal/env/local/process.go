@@ -18,11 +18,13 @@ import (
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/cluster/assertions"
+	"github.com/faultline-dev/faultline/internal/base/secrets"
 	"github.com/faultline-dev/faultline/internal/base/subprocess"
 )
 
 // process starts, pauses and kills a node's process. Its methods are safe for concurrent use.
 type process struct {
+	secrets *secrets.Set
 	name    string
 	dir     string // folder of the logs
 	command cluster.Command
@@ -173,7 +175,7 @@ func (p *process) tail() string {
 	if len(b) == 0 {
 		return "; its log is empty"
 	}
-	text := "; its log ends with:\n  " + strings.Join(all, "\n  ")
+	text := "; its log ends with:\n  " + p.secrets.Hide(strings.Join(all, "\n  "))
 	if strings.Contains(strings.ToLower(text), "address already in use") {
 		text += "\nthe node must set the socket option SO_REUSEADDR before it binds its port, since faultline reserves this port"
 	}

@@ -27,7 +27,7 @@ func (s setting) fittedFaults() []nemesis.Fault {
 		subject.Erasable, subject.Unpromised = 1, true // a hunt erases no node, but a schedule may
 	}
 	target := func(c cluster.Cluster, n cluster.Node) clients.Target {
-		return clients.Target{Node: n, Cluster: c, Options: s.sysOpts, Timeout: askTimeout}
+		return clients.Target{Node: n, Cluster: c, Options: s.realOptions(), Timeout: askTimeout}
 	}
 	if readmit := s.system.Admin.Readmit; readmit != nil {
 		subject.Readmit = func(ctx context.Context, c cluster.Cluster, rt cluster.Runtime, node string) error {

@@ -97,7 +97,14 @@ func (j Job) Record() rundir.Test {
 }
 
 // System returns the system under test, and the values of its options.
-func (j Job) System() (clients.System, options.Values) { return j.system, maps.Clone(j.sysOpts) }
+// Clients may need the secrets of a system file, so only the option config has stand-ins.
+func (j Job) System() (clients.System, options.Values) {
+	values := j.realOptions()
+	if config, isGiven := j.sysOpts[options.Config]; isGiven {
+		values[options.Config] = config
+	}
+	return j.system, values
+}
 
 // Options returns the descriptions of the system's and the workload's options that affect the job.
 func (j Job) Options() []options.Option {

@@ -62,7 +62,7 @@ func (j Job) preflight() *rundir.Preflight {
 		p.Anomalies = nil
 	}
 	// Other operations or options may take another way through the nodes.
-	if e.Workload != j.workload.Name || !maps.Equal(e.Options, j.sysOpts) || e.Nodes != len(j.nodes) {
+	if _, values := j.System(); e.Workload != j.workload.Name || !maps.Equal(e.Options, values) || e.Nodes != len(j.nodes) {
 		p.OwnCopies = nil
 		p.Forget(rundir.ExperimentReplicas)
 	}

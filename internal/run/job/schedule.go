@@ -225,7 +225,7 @@ func (j Job) checkMembers(c cluster.Cluster) error {
 	if j.system.Admin.Members == nil {
 		return fmt.Errorf("the fault \"member\" is not possible, because %s cannot change its members while it runs", j.system.Name)
 	}
-	if _, err := j.system.Admin.Members(c, nil, j.sysOpts); err != nil {
+	if _, err := j.system.Admin.Members(c, nil, j.realOptions()); err != nil {
 		return fmt.Errorf("the fault member is not possible here: %w", err)
 	}
 	return nil

@@ -14,10 +14,13 @@ import (
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
-// WithoutSecrets returns a test whose option config and client command have stand-ins. Resolve does that too, so only
+// WithoutSecrets returns a test whose options and client command have stand-ins. Resolve does that too, so only
 // code that stores or prints a test without a job needs it.
 func WithoutSecrets(parts spec.Parts, t spec.Test) spec.Test {
 	t = spec.WithHiddenClient(t, &secrets.Set{})
+	if clients.IsSystemFile(t.System) {
+		t = spec.WithMarkedOptions(t, new(secrets.Set).Option)
+	}
 	config := t.Options[options.Config]
 	if spec.HiddenConfig(config, nil) == config {
 		return t
@@ -38,10 +41,28 @@ func (s subject) withoutSecrets(t spec.Test) (subject, spec.Test) {
 	before := hidden.Len()
 	t = spec.WithHiddenClient(t, hidden)
 	hidden.Marked(s.system.File.Source) // the logs and the commands of the nodes can repeat its values
+	s, t = s.withHiddenOptions(t, hidden)
 	if hidden.Len() > before {
 		s.system.File.Secrets = hidden
 	}
 	return s, t
+}
+
+// withHiddenOptions hides the secrets in those options of a system file that take any text. No other option takes one.
+func (s subject) withHiddenOptions(t spec.Test, hidden *secrets.Set) (subject, spec.Test) {
+	takesText := map[string]bool{}
+	s.system.Options = slices.Clone(s.system.Options)
+	for i, o := range s.system.Options {
+		if s.system.File.Path != "" && o.Kind == options.String && o.Values == nil && o.Name != options.Config {
+			takesText[o.Name], s.system.Options[i].Default = true, hidden.Option(o.Name, o.Default)
+		}
+	}
+	return s, spec.WithMarkedOptions(t, func(name, value string) string {
+		if takesText[name] {
+			return hidden.Option(name, value)
+		}
+		return value
+	})
 }
 
 func (s subject) withHiddenConfig(t spec.Test) (subject, spec.Test) {
@@ -67,9 +88,11 @@ func (s subject) checkStandIns(t spec.Test) error {
 		return fmt.Errorf("--client: %s stands for a value that faultline does not store; write the real value in its place", standIns[0])
 	}
 	hasFiles := t.Config != "" || s.system.Startup.Compose != nil
-	for _, standIn := range secrets.StandIns(spec.Revealed(t, s.system.File.Secrets).Options[options.Config]) {
-		if hasFiles || !login.MatchString(standIn) {
-			return fmt.Errorf("--opt config: %s stands for a value that faultline does not store; write the real value in its place", standIn)
+	for name, value := range spec.Revealed(t, s.system.File.Secrets).Options {
+		for _, standIn := range secrets.StandIns(value) {
+			if hasFiles || name != options.Config || !login.MatchString(standIn) {
+				return fmt.Errorf("--opt %s: %s stands for a value that faultline does not store; write the real value in its place", name, standIn)
+			}
 		}
 	}
 	return nil
@@ -84,11 +107,15 @@ func checkRecordedPassword(t spec.Test, recorded rundir.Test) error {
 	return nil
 }
 
-// HideInArguments returns a command line with stand-ins in its option config and its client command.
+// HideInArguments returns a command line with stand-ins in its options and its client command.
 func (j Job) HideInArguments(args []string) []string {
 	args = slices.Clone(args)
+	values := spec.Revealed(j.test, j.system.File.Secrets).Options
 	for i, arg := range args {
 		args[i] = strings.Replace(arg, spec.RealClient(j.test), j.test.Client, 1)
+		for name, value := range values {
+			args[i] = strings.Replace(args[i], name+"="+value, name+"="+j.test.Options[name], 1)
+		}
 		if flag, config, found := strings.Cut(arg, options.Config+"="); found && (flag == "" || flag == "--opt=") {
 			args[i] = flag + options.Config + "=" + spec.HiddenConfig(config, j.system.File.Secrets)
 		}
@@ -98,7 +125,7 @@ func (j Job) HideInArguments(args []string) []string {
 
 // realOptions returns the options of the system as its servers get them.
 func (s setting) realOptions() options.Values {
-	return spec.Revealed(spec.WithSecretsOf(spec.Test{Options: s.sysOpts}, s.test).Clone(), s.system.File.Secrets).Options
+	return spec.Revealed(spec.WithSecretsOf(spec.Test{Options: s.sysOpts}, s.test), s.system.File.Secrets).Options
 }
 
 // secretsFor returns the secrets of a setup's system. They leave in logs and errors what faultline must read there.

@@ -3,14 +3,15 @@ package spec
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline/internal/base/secrets"
 	"github.com/faultline-dev/faultline/options"
 )
 
-// The option config and the command of a client can have secrets, but a test is stored and printed in many places. So
-// both have stand-ins, and the test keeps the real lines in a field that no file and no command shows.
+// Options and the command of a client can have secrets, but a test is stored and printed in many places. So
+// they have stand-ins, and the test keeps the real lines in a field that no file and no command shows.
 
 // WithHiddenClient returns a test whose client command has stand-ins, and adds their values to a set.
 func WithHiddenClient(t Test, hidden *secrets.Set) Test {
@@ -18,6 +19,22 @@ func WithHiddenClient(t Test, hidden *secrets.Set) Test {
 	if t.Client = hidden.Marked(command); t.Client != command {
 		t.realLines = maps.Collect(maps.All(t.realLines))
 		t.realLines[t.Client] = command
+	}
+	return t
+}
+
+// WithMarkedOptions returns a test in which `show` has replaced the real value of each option but config.
+func WithMarkedOptions(t Test, show func(name, value string) string) Test {
+	values := Revealed(t, nil).Options
+	t = t.Clone()
+	for _, name := range slices.Sorted(maps.Keys(values)) { // the order decides the names of the stand-ins
+		if name == options.Config {
+			continue
+		}
+		if t.Options[name] = show(name, values[name]); t.Options[name] != values[name] {
+			t.realLines = maps.Collect(maps.All(t.realLines))
+			t.realLines[name+"="+t.Options[name]] = values[name]
+		}
 	}
 	return t
 }
@@ -30,8 +47,11 @@ func hiddenTexts(t Test) (texts []string) {
 	if command := RealClient(t); command != t.Client {
 		texts = append(texts, command)
 	}
-	if config := Revealed(t, nil).Options[options.Config]; config != t.Options[options.Config] {
-		texts = append(texts, config)
+	values := Revealed(t, nil).Options
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if values[name] != t.Options[name] {
+			texts = append(texts, values[name])
+		}
 	}
 	return texts
 }
@@ -54,8 +74,14 @@ func Hidden(t Test, hidden *secrets.Set) Test {
 	return t
 }
 
-// Revealed returns a test with the option config that its servers get. hidden may be nil.
+// Revealed returns a test with the options that its servers get. hidden may be nil.
 func Revealed(t Test, hidden *secrets.Set) Test {
+	t = t.Clone()
+	for name, shown := range t.Options {
+		if name != options.Config {
+			t.Options[name] = cmp.Or(t.realLines[name+"="+shown], hidden.Reveal(shown))
+		}
+	}
 	return withEachLine(t, func(line string) string { return t.realLine(line, hidden) })
 }
 
