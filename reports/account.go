@@ -142,7 +142,7 @@ func (a account) explanation() string {
 	if a.story != nil && a.story.Events[len(a.story.Events)-1].Facts[0].Kind != story.Operation && len(a.lead.Ops) == 0 {
 		return ""
 	}
-	text := upper(a.lead.Explain)
+	text := a.lead.Explain
 	if a.story != nil && a.story.Remark != "" {
 		text = join(strings.TrimSuffix(text, ".")+".", a.story.Remark)
 	}

@@ -85,7 +85,7 @@ func (x report) anomalySections(s render.Screen) (d render.Document) {
 			described, count = append(described, a.Name), count+1
 			explanation := cmp.Or(upper(a.Explain), "The results do not describe it.")
 			if count == 1 && x.account.explanation() != "" { // the anomaly of the story
-				explanation = x.account.explanation()
+				explanation = upper(x.account.explanation())
 			}
 			title := fmt.Sprintf("%d. %s%s", count, headingOn(a), labelled(" in ", x.nameOf(w)))
 			d = append(d, render.Section{Title: title, Body: render.Document{render.Paragraph(explanation), proof(r, a, w.History, s)}})

@@ -201,7 +201,7 @@ func (p *page) say(headline string) {
 	// The lead, the list of consequences and the row of facts show these kinds.
 	_, all := p.statements().Beside(headline).Split(render.Explanation, render.Consequences, render.Work, render.Settings)
 	if len(p.R.Anomalies) > 0 {
-		p.Lead = joinUnits(p.account.explanation())
+		p.Lead = pageSentence(p.account.explanation())
 	}
 	for i, s := range all {
 		if s.Kind == render.Porcupine && p.Porcupine != nil && p.Porcupine.Drawings != nil {

@@ -73,8 +73,7 @@ func (x report) findings() render.Statements {
 		l.add(render.Suspicion, render.Important, causeWords(r))
 		l.add(render.ClientErrors, render.Important, errorWords(r, h))
 	case r.Verdict == checker.Invalid && len(r.Anomalies) > 0:
-		explanation := strings.Replace(a.explanation(), upper(a.lead.Explain), a.lead.Explain, 1) // it follows a colon
-		l.add(render.Explanation, render.Useful, labelled(headingOn(a.lead)+": ", plain.Clip(explanation, explanationRunes)))
+		l.add(render.Explanation, render.Useful, labelled(headingOn(a.lead)+": ", plain.Clip(a.explanation(), explanationRunes)))
 		l.add(render.InCommon, render.Important, a.shared)
 		l.add(render.Work, render.Useful, a.story.OtherFaults())
 		if c := r.CrashState; c != nil {

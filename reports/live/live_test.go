@@ -63,7 +63,9 @@ func TestErrorsAreWholeAndSayIfAFaultExplainsThem(t *testing.T) {
 
 func TestErrorsGiveNoCommands(t *testing.T) {
 	var out strings.Builder
-	New(&out, false).Update(Snapshot{Stage: "run", Fail: 1, Errors: map[string]int{"##vso[task.prependpath]/x ##[error]": 1}})
+	v := New(&out, false)
+	v.EachStage = true
+	v.Update(Snapshot{Stage: "run", Fail: 1, Errors: map[string]int{"##vso[task.prependpath]/x ##[error]": 1}})
 	if text := out.String(); !strings.Contains(text, "prependpath") || strings.Contains(text, "##") {
 		t.Error(text)
 	}

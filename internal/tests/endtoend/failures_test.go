@@ -71,7 +71,7 @@ func TestStoredFailuresBeginWithTheirCause(t *testing.T) {
 			"n2 (leader) answers a read of k0: nothing", "first disagree at 5.423 s", "with version 671", "43 version conflicts",
 		},
 		// After a compaction, a put gets too low a version.
-		"version-after-compaction": {"n2 finishes a compaction", "at revision 1068 as version 2", "a digest mismatch"},
+		"version-after-compaction": {"n2 finishes a compaction", "at revision 1068 as version 2", "1 digest mismatch, first at"},
 		// A server forgets the sessions that were opened while it was away, and expires them when it leads.
 		"session-in-catch-up": {
 			"ended a session before its timeout", "n1 is cut off", "open-session s29", "n1 begins to get a DIFF",
