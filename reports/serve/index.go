@@ -97,7 +97,7 @@ func (x *index) listed(name string) *entry {
 		Verdict: r.Verdict, Error: r.Error, System: r.System, Version: r.Version, Bug: r.Bug, Workload: r.Workload,
 		Nemesis: r.Nemesis, Drawn: r.Drawn, Options: r.Options, On: r.On, Started: r.Started, Duration: r.Duration,
 		Settings: r.Settings, Nodes: r.Nodes, Concurrency: r.Concurrency, Image: r.Image, Binary: r.Binary, Client: r.Client,
-		Ops: rundir.Ops{Count: r.Ops.Count}, Totals: r.Count(), Damage: r.Damage,
+		Ops: rundir.Ops{Count: r.Ops.Count}, Totals: r.Count(), Damage: r.Violations(),
 	})
 	// Keep a decoded copy, since the original can refer to much more memory than it shows.
 	if e.Results = (rundir.Results{}); len(b) > maxListed || json.Unmarshal(b, &e.Results) != nil {

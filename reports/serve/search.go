@@ -26,6 +26,7 @@ func (q query) match(e *entry) bool {
 	r := e.Results
 	texts := []string{e.Name, r.System, r.Version, r.Bug, r.Workload, strings.Join(r.Nemesis, " "), r.On}
 	texts = slices.AppendSeq(texts, maps.Keys(r.Totals))
+	texts = slices.AppendSeq(texts, maps.Keys(r.Damage)) // the names that the list shows
 	for name, value := range settingsOf(r) {
 		texts = append(texts, name+"="+value)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -94,6 +95,25 @@ func TestRoutesOfSubfolders(t *testing.T) {
 	} {
 		if code, _, page := get(t, server+path, nil); code != http.StatusOK || !strings.Contains(page, want) {
 			t.Errorf("%s: status %d, and no %q in %.300q", path, code, want, page)
+		}
+	}
+}
+
+func TestListCountsAndFindsTheDamageOfTheHeadline(t *testing.T) {
+	t.Parallel()
+	s, name := withRun(t)
+	withoutDamage := rundir.Results{ // as earlier releases have stored it
+		Workload: "cache", Verdict: checker.Invalid, Totals: map[string]checker.Total{"early-eviction": {Count: 34}},
+		Consistency: &rundir.Consistency{Lost: consistency.Losses{Count: 15}},
+	}
+	f := rundir.Folder{Path: filepath.Join(s.dir, name)}
+	if err := f.WriteResults(withoutDamage); err != nil {
+		t.Fatal(err)
+	}
+	for _, search := range []string{"", "lost-write", "early-eviction"} {
+		page := ask(s, http.MethodGet, "http://localhost/?q="+search, nil).Body.String()
+		if !strings.Contains(page, "lost-write × 15") {
+			t.Errorf("the search for %q lacks the 15 lost writes:\n%s", search, page)
 		}
 	}
 }
