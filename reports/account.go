@@ -77,7 +77,7 @@ func divergenceOf(s Source, r rundir.Results, a account) string {
 	if of.History == nil {
 		return ""
 	}
-	return story.Divergence(witnessInput(of, newWitness(actorsOf(r), of.History, first, 1)), a.lead.Node)
+	return story.Divergence(witnessInput(of, newWitness(r.Names(), of.History, first)), a.lead.Node)
 }
 
 // consequencesOf lists the kinds of anomalies beside that of the lead.

@@ -47,16 +47,8 @@ func keptWords(r rundir.Results) (kept, doubt string) {
 	}[detail[locks.Detail](r, "lock").Promise], ""
 }
 
-// promiseWords says what the system promises and whether that held, if the verdict is about another model.
-func promiseWords(r rundir.Results) string {
-	if r.Error != "" || r.Client != "" { // a program makes its own promise
-		return ""
-	}
-	return promiseSentence(r)
-}
-
 // nextStep says how to get a verdict, or what to do about the anomaly of the story. It returns "" if there is nothing
-// to do. Commands stand between backticks. examined is set if the run has had its experiments.
+// to do. Commands stand between backticks.
 func nextStep(r rundir.Results, found experiments.Summary) string {
 	if r.Verdict == checker.Unknown && r.Error == "" && r.Reason == "" {
 		return towardsVerdict(r)

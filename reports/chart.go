@@ -240,10 +240,7 @@ const maxBands = 500
 
 func bands(faults []rundir.Fault, length time.Duration, colors map[string]int) []chartBand {
 	var b []chartBand
-	for i, f := range faults {
-		if i == maxBands {
-			break
-		}
+	for _, f := range faults[:min(len(faults), maxBands)] {
 		end := f.End
 		if end == 0 || end > length {
 			end = length

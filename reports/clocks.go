@@ -58,9 +58,7 @@ func newClocks(h *history.History, faults []rundir.Fault, length time.Duration, 
 	if len(far) > 0 {
 		c.Text = "Largest offsets from the harness's clock: " + strings.Join(far, ", ") + "."
 	}
-	if len(names) > clockNodes {
-		names = names[:clockNodes]
-	}
+	names = names[:min(len(names), clockNodes)]
 	c.Chart = clockChart(of, names, lo, hi, faults, length, colors)
 	return c
 }

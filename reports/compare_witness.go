@@ -108,14 +108,14 @@ func (r *citedRun) source(deadline time.Time) Source {
 }
 
 func showWitness(t *template.Template, s Source, a rundir.Anomaly, number int) (shown shownWitness, err error) {
-	who := actorsOf(s.Results)
+	who := s.Results.Names()
 	a.Name, a.Key, a.Explain = checker.Short(a.Name), checker.Short(a.Key), plain.Clip(a.Explain, citedRunes)
 	if a.Workload != "" {
 		s = s.workload(a.Workload)
 	}
 	p := &pageWorkload{src: s, R: forReaders(s.Results, s.History), colors: faultColors(s.Results.Faults)}
-	w := newWitness(who, s.History, a, number)
-	proof := p.anomaly(w)
+	w := newWitness(who, s.History, a)
+	proof := p.anomaly(w, number)
 	proof.Open, proof.Raw = true, nil
 	if s.History == nil {
 		proof.Left = "The history of this run was not read, so the operations are not shown."

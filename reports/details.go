@@ -8,12 +8,11 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/checker/consistency"
-	"github.com/faultline-dev/faultline/checker/txn"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/sequence"
+	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
 // The most that the full text and Markdown show. The page has more.
@@ -106,7 +105,7 @@ func proof(r rundir.Results, a rundir.Anomaly, h *history.History, s render.Scre
 	if n := len(a.Edges) - textEdges; n > 0 {
 		edges = append(edges, fmt.Sprintf("and %d more in %s", n, rundir.ResultsFile))
 	}
-	w := newWitness(actorsOf(r), h, a, 1)
+	w := newWitness(r.Names(), h, a)
 	return render.Document{render.Code(a.Commands), edges, w.bars(r.Faults, s)}
 }
 
@@ -124,19 +123,11 @@ func faultWords(f rundir.Fault) string {
 	return faultName(f) + labelled(" of ", strings.Join(f.Targets, ", ")) + " (" + clock(f.Start) + " – " + end + ")"
 }
 
-// ladderNames returns the names of all consistency models, followed by those of all isolation
-// levels. Both lists begin with the strongest.
-func ladderNames() []string {
-	levels := txn.Levels()
-	slices.Reverse(levels)
-	return append(consistency.Names(), levels...)
-}
-
 // rungs returns the names of the consistency models and isolation levels in l, beginning with the
 // strongest. Unknown names come last.
 func rungs(l map[string]checker.Verdict) []string {
 	var names []string
-	for _, n := range slices.Concat(ladderNames(), slices.Sorted(maps.Keys(l))) {
+	for _, n := range slices.Concat(verdict.Models(), slices.Sorted(maps.Keys(l))) {
 		if _, ok := l[n]; ok && !slices.Contains(names, n) {
 			names = append(names, n)
 		}

@@ -52,7 +52,6 @@ type drawnBar struct {
 	X, Y, W, H, TextY, End, EndY string
 	Label, Result                string
 	Class                        string
-	Index                        int
 	Title                        string
 	Open, Culprit                bool
 	MarkY                        string
@@ -249,7 +248,7 @@ func (p *plan) drawBars(d *drawing) {
 			Held: held, HeldW: heldW,
 			X: px(x), Y: px(y), W: px(end - x), H: px(drawBar), TextY: px(y - 7),
 			End: px(end - 9), EndY: px(y + 11), MarkY: px(y + drawBar + 13),
-			Label: inputWords(o.Operation), Result: outcomeWords(o.Operation), Class: class, Index: o.Index,
+			Label: inputWords(o.Operation), Result: outcomeWords(o.Operation), Class: class,
 			Title: fmt.Sprintf("event %d: %s, %s, %s; from %s to %s",
 				o.Index, p.w.who.Name(o.Process), inputWords(o.Operation), outcomeWords(o.Operation), o.invoked, o.returned),
 			Open: o.open, Culprit: o.culprit,
@@ -331,10 +330,7 @@ func (p *plan) drawBands(d *drawing, faults []rundir.Fault, colors map[string]in
 		if f.End > 0 {
 			end = p.place(f.End)
 		}
-		label := f.Fault
-		if len(f.Targets) > 0 {
-			label += " " + strings.Join(f.Targets, ", ")
-		}
+		label := f.Fault + labelled(" ", strings.Join(f.Targets, ", "))
 		if end-x < 48 {
 			label = "" // the label would overlap the next label
 		}

@@ -52,12 +52,8 @@ func (x report) failure() Failure {
 
 // Document returns the failure for any output.
 func (f Failure) Document() render.Document {
-	next := render.Statements{}
-	if f.Advice != "" {
-		next = append(next, render.Statement{Kind: render.NextStep, Next: f.Advice})
-	}
 	return render.Document{
-		render.Paragraph(f.Sentence), f.Story, f.Statements, experimentsSection(f.Experiments), next,
+		render.Paragraph(f.Sentence), f.Story, f.Statements, experimentsSection(f.Experiments), nextStatement(f.Advice),
 		render.Command{Label: "Repeat", Text: f.Repeat},
 	}
 }

@@ -84,7 +84,7 @@ func (w *witness) members(key, f string, n int, noun string, contains func(any) 
 		}
 	}
 	if len(parts) == 0 {
-		return strings.Replace(phrase.Plural(n, noun), "entrys", "entries", 1)
+		return phrase.Plural(n, noun)
 	}
 	return strings.Join(parts, ", ")
 }

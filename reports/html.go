@@ -59,7 +59,7 @@ type page struct {
 	Style                      template.CSS
 	Script                     template.JS
 	R                          rundir.Results // of the whole run
-	Facts, Asked               []fact
+	Facts, Asked               factList
 	Settings, FaultDocs, Paths []fact
 	Labels                     []string // the classes of the anomalies
 	Said                       said
@@ -90,6 +90,15 @@ type page struct {
 }
 
 type fact struct{ Name, Value string }
+
+// A factList takes only facts that have a value.
+type factList []fact
+
+func (l *factList) add(name, value string) {
+	if value != "" {
+		*l = append(*l, fact{name, value})
+	}
+}
 
 type pageIncident struct {
 	Title, Context, MoreText string
@@ -175,7 +184,7 @@ func newPage(s Source) *page {
 	if r.Verdict == checker.Valid {
 		details = join(details, verifiedWords(r))
 	}
-	p.Headline, p.Details = joinUnits(first), joinUnits(details)
+	p.Headline, p.Details = render.JoinUnits(first), render.JoinUnits(details)
 	if r.Error != "" {
 		p.Class, p.Word = "unknown", "not tested"
 	}
@@ -245,9 +254,7 @@ func fileNames(dir string) []string {
 }
 
 // pageSentence formats a checker's explanation for the page.
-func pageSentence(s string) string { return joinUnits(upper(s)) }
-
-func joinUnits(s string) string { return render.JoinUnits(s) }
+func pageSentence(s string) string { return render.JoinUnits(upper(s)) }
 
 func footer(s Source) string {
 	f := "Written by faultline"

@@ -15,11 +15,7 @@ import (
 
 func (p *page) facts() {
 	r, first := p.R, p.Workloads[0]
-	add := func(name, value string) {
-		if value != "" {
-			p.Facts = append(p.Facts, fact{name, value})
-		}
-	}
+	add := p.Facts.add
 	if p.Foreign {
 		add("History", r.Run)
 	} else {
@@ -31,11 +27,8 @@ func (p *page) facts() {
 	if h := first.src.History; r.Concurrency == 0 && h != nil {
 		load = phrase.Plural(r.Nodes, "node") + ", " + phrase.Plural(processCount(h), "process")
 	}
-	if r.On != "" {
-		load += ", on " + r.On
-	}
 	if r.Nodes > 0 {
-		add("Cluster", load)
+		add("Cluster", load+labelled(", on ", r.On))
 	}
 	if r.Ops.Total > 0 {
 		add("Operations", fmt.Sprintf("%s, %s answered", phrase.Thousands(r.Ops.Total), percent(r.Ops.Answered())))
@@ -69,11 +62,7 @@ func processCount(h *history.History) int {
 }
 
 func (p *page) asked(t rundir.Test) {
-	add := func(name, value string) {
-		if value != "" {
-			p.Asked = append(p.Asked, fact{name, value})
-		}
-	}
+	add := p.Asked.add
 	add("Command", shell.Join(append([]string{"faultline"}, t.Argv...)...))
 	add("System", strings.TrimSpace(t.System+" "+t.Version))
 	add("Image", t.Image)
@@ -104,10 +93,7 @@ func mix(o rundir.Ops) string {
 	for _, f := range slices.Sorted(maps.Keys(o.ByF)) {
 		kinds = append(kinds, percent(float64(o.ByF[f].Total)/float64(max(1, o.Total)))+" "+f)
 	}
-	if len(kinds) == 0 {
-		return ""
-	}
-	return ": " + phrase.List(kinds)
+	return labelled(": ", phrase.List(kinds))
 }
 
 func pace(rate float64) string {

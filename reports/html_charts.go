@@ -29,10 +29,7 @@ func (p *pageWorkload) charts() {
 	}
 	var nodes []named
 	top := 0.0
-	for i, n := range h.Nodes() {
-		if len(nodes) == maxNodeCharts {
-			break
-		}
+	for i, n := range h.Nodes()[:min(len(h.Nodes()), maxNodeCharts)] {
 		s := newSeries(h, i, p.length)
 		nodes = append(nodes, named{n, s})
 		top = max(top, s.peak())
@@ -50,12 +47,4 @@ func (p *pageWorkload) charts() {
 
 const maxNodeCharts = 9
 
-func (s *series) peak() float64 {
-	top := 0.0
-	for _, r := range s.rate {
-		for _, v := range r {
-			top = max(top, v)
-		}
-	}
-	return top
-}
+func (s *series) peak() float64 { return slices.Max(slices.Concat(s.rate[:]...)) }

@@ -8,7 +8,9 @@ import (
 
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/internal/story"
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 // anomalies adds a card for each incident. resultsFile has the anomalies for which the page has no room.
@@ -40,7 +42,7 @@ const maxNodeList = 200
 
 // incident returns a card with one witness for each kind of anomaly, and a table of the others.
 func (p *pageWorkload) incident(x *incident) pageIncident {
-	card := pageIncident{Title: joinUnits(x.title(p.src.Results, !p.Untimed))}
+	card := pageIncident{Title: render.JoinUnits(x.title(p.src.Results, !p.Untimed))}
 	var drawn []string
 	if x.key.fault >= 0 {
 		card.Context = "During or after the " + faultWords(p.R.Faults[x.key.fault]) + "."
@@ -55,8 +57,8 @@ func (p *pageWorkload) incident(x *incident) pageIncident {
 			})
 			continue
 		}
-		w := newWitness(actorsOf(p.R), p.src.History, m.Anomaly, m.no)
-		a := p.anomaly(w)
+		w := newWitness(p.R.Names(), p.src.History, m.Anomaly)
+		a := p.anomaly(w, m.no)
 		a.Nodes = nodes
 		a.Open = !slices.ContainsFunc(p.Anomalies, func(b *pageAnomaly) bool { return b.Name == a.Name })
 		a.Open = a.Open && len(drawn) == 0
@@ -67,9 +69,9 @@ func (p *pageWorkload) incident(x *incident) pageIncident {
 	return card
 }
 
-func (p *pageWorkload) anomaly(w witness) pageAnomaly {
+func (p *pageWorkload) anomaly(w witness, number int) pageAnomaly {
 	a, h := w.anomaly, p.src.History
-	x := pageAnomaly{ID: p.anchor("anomaly", w.number), Name: heading(a), Key: a.Key, Explain: pageSentence(a.Explain), Cycle: w.drawCycle()}
+	x := pageAnomaly{ID: p.anchor("anomaly", number), Name: heading(a), Key: a.Key, Explain: pageSentence(a.Explain), Cycle: w.drawCycle()}
 	x.Commands, x.Clients, x.anomaly = a.Commands, w.who.Clients, a.Anomaly
 	x.at = cmp.Or(a.Time, w.to)
 	if x.Cycle == nil {
@@ -123,11 +125,7 @@ func raw(o history.Operation) []string {
 		})
 	}
 	for _, e := range events {
-		b, err := history.AppendJSON(nil, e)
-		if err != nil {
-			b = []byte(err.Error())
-		}
-		lines = append(lines, plain.Clip(string(b), pageRaw))
+		lines = append(lines, plain.Clip(story.RawEvent(e), pageRaw))
 	}
 	return lines
 }

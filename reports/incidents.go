@@ -2,7 +2,6 @@ package reports
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -160,8 +159,7 @@ func (x *incident) lostElements(r rundir.Results) (added []time.Duration) {
 
 // between returns "between 1.2 s and 3.9 s", or "at 1.2 s".
 func between(times []time.Duration) string {
-	tenths := func(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', 1, 64) + " s" }
-	first, last := tenths(slices.Min(times)), tenths(slices.Max(times))
+	first, last := phrase.Seconds(slices.Min(times)), phrase.Seconds(slices.Max(times))
 	if first == last {
 		return "at " + first
 	}

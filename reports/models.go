@@ -76,8 +76,12 @@ func overloadWords(r rundir.Results) string {
 	return fmt.Sprintf("The machine was overloaded: tasks waited for a processor %d %% of the time. %s", waiting, meaning)
 }
 
-// promiseSentence is like Consistency.PromiseSentence, but says that the promise held only if it was tested.
-func promiseSentence(r rundir.Results) string {
+// promiseWords says what the system promises and whether that held, if the verdict is about another model. It says
+// that the promise held only if it was tested.
+func promiseWords(r rundir.Results) string {
+	if r.Error != "" || r.Client != "" { // a program makes its own promise
+		return ""
+	}
 	system := phrase.System(checker.Short(r.System))
 	text := r.Consistency.PromiseSentence(system)
 	claim := verdict.PromiseClaim([]rundir.Results{r})
@@ -263,15 +267,6 @@ func claimWords(c verdict.Claim, valid, invalid string) string {
 	default:
 		return c.String() + ", because " + c.Why
 	}
-}
-
-// sideFacts says which sides of the run's partitions stayed available. h may be nil.
-func sideFacts(r rundir.Results, h *history.History) []fact {
-	side := tradeoff.AvailableSide(h, r)
-	if side == "" {
-		return nil
-	}
-	return []fact{{"Available side", side}}
 }
 
 // shownChecks returns the checks of a run for a table. The check "diverged" finds no difference if one node has

@@ -139,7 +139,7 @@ func draw(of map[int][]hold, h *history.History, r rundir.Results, length time.D
 			o.Note += fmt.Sprintf(" %d of %d keys are shown.", i, len(keys))
 			break
 		}
-		o.Charts = append(o.Charts, drawObject(h.Keys()[k.key], of[k.key], length, actorsOf(r)))
+		o.Charts = append(o.Charts, drawObject(h.Keys()[k.key], of[k.key], length, r.Names()))
 	}
 	return &o
 }

@@ -30,6 +30,6 @@ func reachFigure(s Source) *reach.Figure {
 	}
 	run := outages.Run{History: s.History, Nodes: s.Test.Nodes, Declared: s.Test.Coverage.Declared}
 	return reach.Draw(run, s.Results.Outages, func() func(time.Duration) []string {
-		return story.Leaders(storyInput(s, actorsOf(s.Results)))
+		return story.Leaders(storyInput(s, s.Results.Names()))
 	})
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/reports/internal/course"
-	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -27,7 +26,7 @@ func follow(a *account) {
 	}
 	a.lead = peers[course.MostTelling(a.own.History, courses)]
 	if a.story = tell(a.own, a.lead, courses, a.experiments); a.story != nil {
-		a.shared = plain.Clean(sharedWords(own, peers, a.story.Shared))
+		a.shared = sharedWords(own, peers, a.story.Shared)
 	}
 }
 

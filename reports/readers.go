@@ -5,7 +5,6 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/history/actors"
 	"github.com/faultline-dev/faultline/reports/internal/story"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
@@ -26,8 +25,6 @@ func forReaders(r rundir.Results, h *history.History) rundir.Results {
 	r.Locate(h) // results that have not come from the judge of a run may lack the nodes
 	return withStoryTimes(r, h)
 }
-
-func actorsOf(r rundir.Results) actors.Names { return r.Names() }
 
 // withStoryTimes gives each fault the period in which it certainly held. The stored period also has the time that it
 // took to inject and to revert the fault.

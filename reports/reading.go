@@ -62,19 +62,16 @@ func explanations(r rundir.Results) []rundir.Explanation {
 
 // blame explains why the anomaly is not an error of measurement.
 func blame(r rundir.Results, h *history.History, w witness) string {
-	if slices.Contains([]string{"panic", "fatal", "data-race", "corruption", "failed-assertion"}, w.anomaly.Name) {
+	switch w.anomaly.Name {
+	case "panic", "fatal", "data-race", "corruption", "failed-assertion":
 		return "The node's log shows it."
-	}
-	if slices.Contains([]string{"replica-mismatch", "changed-state"}, w.anomaly.Name) {
+	case "replica-mismatch", "changed-state":
 		return "No other client used these keys. The nodes had caught up, and showed the same difference twice."
-	}
-	if w.anomaly.Name == "wrong-reply-count" {
+	case "wrong-reply-count":
 		return "The client counted the replies on its connection, without a driver."
-	}
-	if w.anomaly.Name == "pipelining-mismatch" {
+	case "pipelining-mismatch":
 		return "No other client used these keys. The same requests were sent twice, each time to new keys."
-	}
-	if w.anomaly.Name == "no-recovery" {
+	case "no-recovery":
 		return "All faults were reverted (verified), the node's machine and network were healthy, and the node was restarted."
 	}
 	if fromFile(r) { // faultline does not know how the history was recorded

@@ -18,9 +18,6 @@ import (
 // around is how much time the diagram shows on either side of each invocation and return.
 const around = 25 * time.Millisecond
 
-// stWindow is a period that the diagram shows.
-type stWindow struct{ from, to time.Duration }
-
 // Windows returns the periods that the diagram shows for the first anomaly, and the indices of the
 // operations that prove the anomaly. It returns nil if no anomaly has such operations.
 func Windows(r rundir.Results, h *history.History) (windows [][2]time.Duration, ops []int) {
@@ -28,19 +25,19 @@ func Windows(r rundir.Results, h *history.History) (windows [][2]time.Duration, 
 		if len(a.Ops) == 0 || h == nil {
 			continue
 		}
-		var all []stWindow
+		var all []window
 		for _, index := range a.Ops {
 			i := h.At(index)
 			if i < 0 {
 				continue
 			}
 			ops = append(ops, i)
-			all = append(all, stWindow{h.Invoke(i) - around, h.Invoke(i) + around})
+			all = append(all, window{h.Invoke(i) - around, h.Invoke(i) + around})
 			if d := h.Done(i); d != history.Forever {
-				all = append(all, stWindow{d - around, d + around})
+				all = append(all, window{d - around, d + around})
 			}
 		}
-		slices.SortFunc(all, func(a, b stWindow) int { return cmp.Compare(a.from, b.from) })
+		slices.SortFunc(all, func(a, b window) int { return cmp.Compare(a.from, b.from) })
 		for _, w := range all {
 			if n := len(windows); n > 0 && w.from <= windows[n-1][1]+around {
 				windows[n-1][1] = max(windows[n-1][1], w.to)

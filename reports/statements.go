@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
+	measured "github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/reports/render"
@@ -40,11 +41,16 @@ func Limits(r rundir.Results, folder string) render.Statements {
 
 // statements returns all that a run says beside its headline and its story, in the order of their kinds.
 func (x report) statements() render.Statements {
-	all := slices.Concat(x.findings(), x.tested(), x.limits())
-	if next := x.nextStep(); next != "" {
-		all = append(all, render.Statement{Kind: render.NextStep, Rank: render.Important, Next: next})
+	next := nextStatement(nextStep(x.lead().r, x.account.experiments))
+	return slices.Concat(x.findings(), x.tested(), x.limits(), next).Grouped()
+}
+
+// nextStatement returns some advice as the next step, or nil if the advice is "".
+func nextStatement(advice string) render.Statements {
+	if advice == "" {
+		return nil
 	}
-	return all.Grouped()
+	return render.Statements{{Kind: render.NextStep, Rank: render.Important, Next: advice}}
 }
 
 // A statementList takes only statements that have a text.
@@ -82,10 +88,10 @@ func (x report) findings() render.Statements {
 		l.add(render.Rule, render.Useful, quoted(a.rule))
 		l.add(render.Divergence, render.Important, plain.Clip(a.divergence, explanationRunes))
 		l.add(render.Consequences, render.Important, a.consequenceWords())
-		l.add(render.PowerCuts, render.Important, powerCutWords(r))
+		l.add(render.PowerCuts, render.Important, measured.PowerCutSentence(r.PowerCutsNeed()))
 		l.add(render.Cause, render.Important, causeWords(r), causeSources(r)...)
 		l.add(render.Level, render.Useful, requiredLevel(r))
-		l.add(render.WhyReal, render.Detail, blame(r, h, newWitness(actorsOf(r), h, verdict.LeadAnomaly(r), 1)))
+		l.add(render.WhyReal, render.Detail, blame(r, h, newWitness(r.Names(), h, verdict.LeadAnomaly(r))))
 		l.add(render.ClientErrors, render.Useful, errorWords(r, h))
 	}
 	l.add(render.PlantedBug, render.Important, bugWords(r))

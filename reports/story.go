@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/reports/internal/course"
 	"github.com/faultline-dev/faultline/reports/internal/story"
 	"github.com/faultline-dev/faultline/reports/plain"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/rundir/experiments"
 )
@@ -67,7 +68,7 @@ func (s *Source) isShrunkSimulation() bool {
 // anomalyInput returns what a run has recorded, with the course of an anomaly in words.
 func anomalyInput(s Source, a rundir.Anomaly) story.Input {
 	c := course.Of(s.History, a.Anomaly)
-	in := witnessInput(s, courseWitness(actorsOf(s.Results), s.History, a, c))
+	in := witnessInput(s, courseWitness(s.Results.Names(), s.History, a, c))
 	in.Anomaly, in.Course = a.Anomaly, c
 	return in
 }
@@ -77,14 +78,10 @@ func witnessInput(s Source, w witness) story.Input {
 	in := storyInput(s, w.who)
 	in.Anomaly, in.Versions = w.anomaly.Anomaly, strings.HasPrefix(w.anomaly.Name, "version-")
 	for _, o := range w.spans {
-		op := story.Op{
-			Operation: o.Operation, Asked: inputWords(o.Operation), Came: outcomeWords(o.Operation),
+		in.Witness = append(in.Witness, story.Op{
+			Operation: o.Operation, Asked: w.asked(o.Operation), Came: outcomeWords(o.Operation),
 			Name: o.name, Client: w.who.Number(o.Process), Culprit: o.culprit, Held: o.held,
-		}
-		if edges := w.anomaly.Edges; len(edges) > 0 {
-			op.Asked = strings.Join(relevantWords(o.Operation, edges), ", ")
-		}
-		in.Witness = append(in.Witness, op)
+		})
 	}
 	return in
 }
@@ -174,10 +171,10 @@ func newPageStory(s *story.Story) *pageStory {
 	if s == nil {
 		return nil
 	}
-	p := &pageStory{Picture: s.Picture(), Spared: s.Spared, OtherFaults: joinUnits(s.OtherFaults())}
+	p := &pageStory{Picture: s.Picture(), Spared: s.Spared, OtherFaults: render.JoinUnits(s.OtherFaults())}
 	for _, e := range s.Events {
 		first := e.Facts[0]
-		x := pageEvent{No: e.No, Kind: first.Kind, Time: clock(first.At), Text: joinUnits(e.Text()), Wrong: first.Wrong}
+		x := pageEvent{No: e.No, Kind: first.Kind, Time: clock(first.At), Text: render.JoinUnits(e.Text()), Wrong: first.Wrong}
 		for _, f := range e.Facts {
 			var lines []string
 			for _, line := range f.Evidence {

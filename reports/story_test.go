@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/sets"
 	"github.com/faultline-dev/faultline/internal/tests/speed"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -109,7 +110,7 @@ func TestStoryOfATruncation(t *testing.T) {
 	terminal := strings.Join(strings.Fields(text.String()), " ")
 	for i, line := range want {
 		_, sentence, _ := strings.Cut(line, "  ")
-		if !strings.HasPrefix(lines[i], line) || !strings.Contains(terminal, sentence) || !strings.Contains(page.String(), joinUnits(sentence)) {
+		if !strings.HasPrefix(lines[i], line) || !strings.Contains(terminal, sentence) || !strings.Contains(page.String(), render.JoinUnits(sentence)) {
 			t.Errorf("the draft, the terminal or the page lacks %q; the draft has %q", line, lines[i])
 		}
 	}
@@ -180,8 +181,8 @@ func TestOneCardForEachIncident(t *testing.T) {
 		got = append(got, fmt.Sprintf("%s | %s | %d more", card.Title, card.Witnesses[0].Nodes, len(card.More)))
 	}
 	want := []string{
-		joinUnits("3 lost writes that were made between 1.2 s and 3.9 s | n1 | 2 more"),
-		joinUnits("1 lost write, seen at 9.0 s | n1 and n3 | 0 more"),
+		render.JoinUnits("3 lost writes that were made between 1.2 s and 3.9 s | n1 | 2 more"),
+		render.JoinUnits("1 lost write, seen at 9.0 s | n1 and n3 | 0 more"),
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/anomaly/checks"
 	measured "github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/internal/tradeoff"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -128,11 +129,14 @@ func evidenceText(v any) string {
 
 // countCells returns how many operations there were, and how they have ended.
 func countCells(name string, c rundir.Count) []render.Cell {
-	share := "–"
-	if c.Total > 0 {
-		share = percent(c.Answered())
+	return render.Cells(name, phrase.Thousands(c.Total), phrase.Thousands(c.OK), phrase.Thousands(c.Fail), phrase.Thousands(c.Info), answeredShare(c))
+}
+
+func answeredShare(c rundir.Count) string {
+	if c.Total <= 0 {
+		return "–"
 	}
-	return render.Cells(name, phrase.Thousands(c.Total), phrase.Thousands(c.OK), phrase.Thousands(c.Fail), phrase.Thousands(c.Info), share)
+	return Answered(c)
 }
 
 func countTable(subject string, counts map[string]rundir.Count) render.Table {
@@ -168,10 +172,7 @@ func recoveryTable(r rundir.Results) render.Table {
 		"during", "from", "attempts", "answered", "p50", "p99", "longest time without an answer", "recovery time (all nodes)",
 	}}
 	for _, f := range r.Availability.Faults {
-		share, median, slowest, recovery := "–", "–", "–", "not seen"
-		if f.During.Total > 0 {
-			share = percent(f.During.Answered())
-		}
+		share, median, slowest, recovery := answeredShare(f.During), "–", "–", "not seen"
 		if f.Latency.P99 > 0 {
 			median, slowest = short(f.Latency.P50), short(f.Latency.P99)
 		}
@@ -244,7 +245,8 @@ func modelTable(r rundir.Results, events func(ops []int) []eventLink) render.Tab
 
 // staleness returns the facts below the table of models.
 func (p *pageWorkload) staleness() []fact {
-	facts := slices.Concat(endFacts(p.R), sideFacts(p.R, p.src.History))
+	facts := factList(endFacts(p.R))
+	facts.add("Available side", tradeoff.AvailableSide(p.src.History, p.R))
 	for _, c := range p.R.Checks {
 		for _, name := range slices.Sorted(maps.Keys(c.Figures)) {
 			if strings.HasPrefix(name, "stale") {

@@ -7,7 +7,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
@@ -57,13 +56,9 @@ func witnessRows(w *witness, scale int) []witnessRow {
 	var rows []witnessRow
 	for _, s := range w.spans {
 		row := witnessRow{times: s.invoked + " – " + s.returned, culprit: s.culprit}
-		row.who = fmt.Sprintf("%s [%d] %s%s", s.name, s.Index, w.who.Name(s.Process), at(plain.Clean(s.At())))
+		row.who = fmt.Sprintf("%s [%d] %s%s", s.name, s.Index, w.who.Name(s.Process), at(s.At()))
 		row.who = strings.TrimSpace(row.who)
-		input := inputWords(s.Operation)
-		if edges := w.anomaly.Edges; len(edges) > 0 {
-			input = strings.Join(relevantWords(s.Operation, edges), ", ")
-		}
-		row.what = plain.Clean(input + " → " + outcomeWords(s.Operation))
+		row.what = w.asked(s.Operation) + " → " + outcomeWords(s.Operation)
 		from := column(s.Invoke)
 		row.bar = strings.Repeat(" ", from) + "├"
 		if s.open {

@@ -109,7 +109,6 @@ type cycleBox struct {
 	Name, Who  string
 	NameY      string
 	TextX      string
-	Index      int
 	Lines      []cycleText
 }
 
@@ -155,14 +154,14 @@ func (w *witness) drawCycle() *cycle {
 		}
 		o := w.spans[s].Operation
 		lines := relevantWords(o, edges)
-		b := cycleBox{X: px(x), Y: px(cycleTop), TextX: px(x + cyclePad), Name: fmt.Sprintf("T%d", i+1), Who: w.who.Name(o.Process) + at(o.At()), NameY: px(cycleTop + 20), Index: o.Index}
+		b := cycleBox{X: px(x), Y: px(cycleTop), TextX: px(x + cyclePad), Name: fmt.Sprintf("T%d", i+1), Who: w.who.Name(o.Process) + at(o.At()), NameY: px(cycleTop + 20)}
 		width := drawChar * float64(utf8.RuneCountInString(b.Name+"  "+b.Who))
 		for j, text := range lines {
 			b.Lines = append(b.Lines, cycleText{px(cycleTop + 20 + cycleLine*float64(j+1)), text})
 			width = max(width, drawChar*float64(utf8.RuneCountInString(text)))
 		}
 		width = max(cycleLeast, width+2*cyclePad)
-		b.W, b.H = px(width), px(20+cycleLine*float64(len(lines))+cyclePad)
+		b.W = px(width)
 		height = max(height, 20+cycleLine*float64(len(lines))+cyclePad)
 		c.Boxes = append(c.Boxes, b)
 		left, right = append(left, x), append(right, x+width)

@@ -3,6 +3,7 @@ package reports
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -22,7 +23,6 @@ const maxWitness = 40
 type witness struct {
 	anomaly rundir.Anomaly
 	who     actors.Names
-	number  int // starts at 1
 	spans   []span
 	arrows  [][2]int // pairs of spans: the first must come before the second
 	left    int      // number of operations omitted from the drawing
@@ -48,9 +48,9 @@ type span struct {
 
 // newWitness returns the witness of an anomaly with its operations from the history. It skips
 // operations that the history does not contain.
-func newWitness(who actors.Names, h *history.History, a rundir.Anomaly, number int) witness {
+func newWitness(who actors.Names, h *history.History, a rundir.Anomaly) witness {
 	a.Edges = a.Edges[:min(len(a.Edges), maxWitness+1)] // longer cycles are not drawn
-	w := witness{anomaly: a, who: who, number: number, untimed: h != nil && !h.HasTimes()}
+	w := witness{anomaly: a, who: who, untimed: h != nil && !h.HasTimes()}
 	at, held := map[int]int{}, map[int]time.Duration{}
 	if h != nil && slices.Contains(h.Fs(), locks.Acquire) {
 		for _, x := range locks.Holds(h) {
@@ -108,11 +108,19 @@ func courseWitness(who actors.Names, h *history.History, a rundir.Anomaly, c cou
 	for _, i := range c.Steps {
 		a.Ops = append(a.Ops, h.Index(i))
 	}
-	w := newWitness(who, h, a, 1)
+	w := newWitness(who, h, a)
 	for i := range w.spans {
 		w.spans[i].culprit = h.At(w.spans[i].Index) == c.Wrong
 	}
 	return w
+}
+
+// asked returns the input of an operation in words. Of a transaction in a cycle, it has only the relevant steps.
+func (w *witness) asked(o history.Operation) string {
+	if edges := w.anomaly.Edges; len(edges) > 0 {
+		return strings.Join(relevantWords(o, edges), ", ")
+	}
+	return inputWords(o)
 }
 
 // excerpt is a value that a checker has shortened. It is shown without quotes.

@@ -16,18 +16,13 @@ import (
 	"github.com/faultline-dev/faultline/clients/storeimage"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/internal/story"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 func subject(r rundir.Results) string {
-	s := r.System
-	if s == "" {
-		s = "the recorded system"
-	}
-	if r.Version != "" {
-		s += " " + r.Version
-	}
+	s := cmp.Or(r.System, "the recorded system") + labelled(" ", r.Version)
 	s += storeimage.Mark(r.Image, r.Binary)
 	if r.Client != "" {
 		s += fmt.Sprintf(" with the client %.80q", r.Client)
@@ -49,20 +44,10 @@ func heading(a rundir.Anomaly) string {
 }
 
 // headingOn returns the title with the anomaly's key: "Stale read on k5".
-func headingOn(a rundir.Anomaly) string {
-	if a.Key == "" {
-		return heading(a)
-	}
-	return heading(a) + " on " + a.Key
-}
+func headingOn(a rundir.Anomaly) string { return heading(a) + labelled(" on ", a.Key) }
 
 // bugWords returns the name and the description of the planted bug, or "" if there is none.
-func bugWords(r rundir.Results) string {
-	if r.BugDoc == "" {
-		return r.Bug
-	}
-	return r.Bug + ": " + r.BugDoc
-}
+func bugWords(r rundir.Results) string { return r.Bug + labelled(": ", r.BugDoc) }
 
 // moreText returns the beginning of a sentence such as "5 more are described in results.json".
 func moreText(n int) string {
@@ -84,10 +69,7 @@ func underFaults(r rundir.Results) string {
 			}
 		}
 	}
-	if len(names) == 0 {
-		return ""
-	}
-	return " under " + phrase.List(names)
+	return labelled(" under ", phrase.List(names))
 }
 
 // verifiedWords says that all faults of a run took effect and were reverted. It returns "" if that is not so.
@@ -150,7 +132,7 @@ func clock(d time.Duration) string {
 	if d == history.Forever {
 		return "?"
 	}
-	return strconv.FormatFloat(d.Seconds(), 'f', 3, 64) + " s"
+	return story.Clock(d)
 }
 
 func percent(f float64) string {

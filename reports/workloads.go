@@ -70,9 +70,6 @@ func (x report) lead() shown {
 	return x.whole
 }
 
-// nextStep says how to get a verdict, or what to do about the anomaly of the story.
-func (x report) nextStep() string { return nextStep(x.lead().r, x.account.experiments) }
-
 // settings returns the modes of the system, and the options that the user gave for any workload.
 func (x report) settings() string {
 	r := x.whole.r

@@ -16,8 +16,7 @@ func (p Prose) html() string {
 	if strings.Count(string(p), "`")%2 == 1 { // a value has a backtick of its own
 		return Paragraph(p).html()
 	}
-	code := func(text string) string { return element("code", "", escapeHTML(text)) }
-	return element("p", "", withCode(string(p), escapeHTML, code))
+	return element("p", "", withCode(string(p), escapeHTML, codeElement))
 }
 
 // A Figure is a diagram that a page draws in its own way. Whoever has drawn the Page has escaped its texts.
@@ -46,5 +45,5 @@ func (a Advice) lines(Screen) []string { return []string{clean(join(" ", a.Text,
 func (a Advice) markdown() string { return escapeMarkdown(join(" ", a.Text, a.Flags)) }
 
 func (a Advice) html() string {
-	return element("p", "", join(" ", escapeHTML(a.Text), element("code", "", escapeHTML(a.Flags))))
+	return element("p", "", join(" ", escapeHTML(a.Text), codeElement(a.Flags)))
 }

@@ -179,9 +179,10 @@ func (s Statement) lines(screen Screen) []string {
 	if s.Kind.hasLabel() {
 		label = string(s.Kind)
 	}
-	lines := Paragraph(join(": ", label, join(" ", s.sentence(), s.Next))).lines(screen)
+	text := join(" ", s.sentence(), s.Next)
+	lines := Paragraph(join(": ", label, text)).lines(screen)
 	if screen.isEnding {
-		lines = screen.unbroken().hang(screen.head(label), "", join(" ", s.sentence(), s.Next))
+		lines = screen.unbroken().hang(screen.head(label), "", text)
 	}
 	for _, source := range s.Evidence {
 		lines = append(lines, Path{Label: "Source", Text: source.Address}.lines(screen)...)
@@ -205,6 +206,8 @@ func (s Statement) markdown() string {
 
 func codeSpan(text string) string { return "`" + clean(text) + "`" }
 
+func codeElement(text string) string { return element("code", "", escapeHTML(text)) }
+
 // withCode escapes a sentence whose commands stand between backticks.
 func withCode(sentence string, text, code func(string) string) (escaped string) {
 	parts := strings.Split(sentence, "`")
@@ -219,8 +222,7 @@ func withCode(sentence string, text, code func(string) string) (escaped string) 
 }
 
 func (s Statement) html() string {
-	code := func(text string) string { return element("code", "", escapeHTML(text)) }
-	parts := []string{escapeHTML(s.sentence()), withCode(s.Next, escapeHTML, code)}
+	parts := []string{escapeHTML(s.sentence()), withCode(s.Next, escapeHTML, codeElement)}
 	for _, source := range s.Evidence {
 		parts = append(parts, "See "+link(source.Address, escapeHTML(source.Name))+".")
 	}

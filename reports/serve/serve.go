@@ -19,6 +19,7 @@ import (
 	"net/url"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -183,12 +184,7 @@ func (s *Server) hostAllowed(host string) bool {
 	if ip, err := netip.ParseAddr(host); host == "localhost" || err == nil && !ip.IsUnspecified() && !ip.Is4In6() {
 		return true
 	}
-	for _, h := range s.o.Hosts {
-		if strings.EqualFold(h, host) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.o.Hosts, func(h string) bool { return strings.EqualFold(h, host) })
 }
 
 // originAllowed reports whether the request comes from the user or from this server's pages. Links

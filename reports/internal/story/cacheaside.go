@@ -6,6 +6,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/cachedstores"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
 )
 
@@ -29,17 +30,17 @@ func (t *teller) placeInLayers(o Op, f *Fact) {
 	case cachedstores.Write:
 		value := name(compact(o.In))
 		lane, doing, f.Label = storeLane, "writes "+value, "the write of "+value+" ends"
-		f.Text = fmt.Sprintf("%s has written %s to %s in the store%s. %s", capital(client), value, key, t.afterWrite(), began)
+		f.Text = fmt.Sprintf("%s has written %s to %s in the store%s. %s", phrase.Capital(client), value, key, t.afterWrite(), began)
 		if o.Type != history.OK {
 			f.Label = "write " + value + ": " + came
-			f.Text = fmt.Sprintf("%s tries to write %s to %s. The outcome is: %s.", capital(client), value, key, came)
+			f.Text = fmt.Sprintf("%s tries to write %s to %s. The outcome is: %s.", phrase.Capital(client), value, key, came)
 		}
 	case cachedstores.Load:
 		lane, doing, f.Label = storeLane, "reads the store", "returns "+came
-		f.Text = fmt.Sprintf("%s reads %s directly from the store, and gets %s.", capital(client), key, came)
+		f.Text = fmt.Sprintf("%s reads %s directly from the store, and gets %s.", phrase.Capital(client), key, came)
 	default:
 		lane, doing, f.Label = cacheLane, "reads", "a read returns "+came
-		f.Text = fmt.Sprintf("%s reads %s through the cache, and gets %s. %s", capital(client), key, came, began)
+		f.Text = fmt.Sprintf("%s reads %s through the cache, and gets %s. %s", phrase.Capital(client), key, came, began)
 	}
 	own := t.lane(client)
 	own.Roles = append(own.Roles, Period{State: Working, Name: doing, From: o.Invoke, To: o.Return})

@@ -8,6 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/history/traits"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
 )
 
@@ -103,7 +104,7 @@ func (t *teller) clientEffect(f fault) effect {
 		client = t.ClientName(int(letter[0] - 'A'))
 		e.lanes = []string{client}
 	}
-	subject := capital(client)
+	subject := phrase.Capital(client)
 	switch does := f.Traits(); {
 	case f.Is(pauseClients):
 		e.state, e.label, e.sentence = Paused, "paused", "Some clients are paused"

@@ -157,7 +157,7 @@ func (t *teller) addFault(f fault) {
 	}
 	fact.Source = eventSource(f.events[0].Index)
 	for _, e := range f.events[:min(len(f.events), maxFaultEvents)] {
-		fact.Evidence = append(fact.Evidence, rawEvent(e))
+		fact.Evidence = append(fact.Evidence, RawEvent(e))
 	}
 	if f.step.When != nil {
 		fact.Source += "; " + rundir.PlanFile + ", step " + name(f.ID)
@@ -240,13 +240,10 @@ func (t *teller) addPauses(faults []fault) {
 		l.Faults = append(l.Faults, Period{Paused, "paused", p.From, p.To, pauseClients})
 		t.context = append(t.context, Fact{
 			Kind: Fault, At: p.From, Until: p.To, Lanes: []string{l.Name}, Label: "paused",
-			Text:     capital(l.Name) + " is paused until " + Clock(p.To) + ".",
+			Text:     phrase.Capital(l.Name) + " is paused until " + Clock(p.To) + ".",
 			Source:   rundir.TestFile + ", pauses",
 			Evidence: []string{compact(p)},
 			ID:       id, fault: pauseClients, since: p.From,
 		})
 	}
 }
-
-// capital returns the name of a client as the start of a sentence.
-func capital(client string) string { return strings.ToUpper(client[:1]) + client[1:] }

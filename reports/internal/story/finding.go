@@ -27,7 +27,7 @@ func (t *teller) finding() []Fact {
 		switch {
 		case e.F == faults.RecoveryEvent && e.Time == a.Time:
 			f.Lanes = evidence.Texts(v["targets"])
-			f.Source, f.Evidence = eventSource(e.Index), []string{rawEvent(e)}
+			f.Source, f.Evidence = eventSource(e.Index), []string{RawEvent(e)}
 			return []Fact{f}
 		case e.F == faults.ViolationEvent && v["anomaly"] == a.Name && t.Test.On == "sim" && a.Name != recovery.Anomaly:
 			f.Lanes = evidence.Texts(v["nodes"])
@@ -47,7 +47,7 @@ func (t *teller) finding() []Fact {
 // observed returns a violation that the harness has seen at the nodes. If it has also found where they begin to
 // differ, the story begins there.
 func (t *teller) observed(f Fact, e history.Event) []Fact {
-	f.Source, f.Evidence = eventSource(e.Index), []string{rawEvent(e)}
+	f.Source, f.Evidence = eventSource(e.Index), []string{RawEvent(e)}
 	point, event, compared := divergence.In(t.History)
 	if !compared || event.Index != e.Index {
 		return []Fact{f}

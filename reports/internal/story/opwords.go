@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/checker/watches/revisions"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/internal/course"
 	"github.com/faultline-dev/faultline/reports/plain"
 )
@@ -37,7 +38,7 @@ func (t *teller) opWords(o Op) (text, label string) {
 		return t.changeWords(node)
 	}
 	if t.Test.Client == "" {
-		text = answerWords(o, capital(t.ClientName(o.Client)), node, asked, came)
+		text = answerWords(o, phrase.Capital(t.ClientName(o.Client)), node, asked, came)
 	} else { // a client program may answer without the node
 		text = t.programWords(o, node, asked, came)
 	}
@@ -126,7 +127,7 @@ func answerWords(o Op, client, node, asked, came string) string {
 
 // programWords says what a client program has reported.
 func (t *teller) programWords(o Op, node, asked, came string) string {
-	client, where := capital(t.ClientName(o.Client)), ""
+	client, where := phrase.Capital(t.ClientName(o.Client)), ""
 	if t.hasNode(o) {
 		where = " at " + node
 	}
@@ -159,7 +160,7 @@ func lockWords(o Op, client, node string, hasNode bool) (text, label string) {
 	if hasNode {
 		where, writes = " at "+node, node+" acknowledges its write of"
 	}
-	subject, key := capital(client), name(o.Key)
+	subject, key := phrase.Capital(client), name(o.Key)
 	out, _ := o.Out.(map[string]any)
 	switch {
 	case o.F == locks.Acquire:

@@ -41,7 +41,7 @@ func (t *teller) shared() []string {
 		node,
 		t.unusual(wrong, "the node that answers is %s", t.roleWords),
 	)
-	return all[:min(len(all), maxShared)]
+	return firstOf(all, maxShared)
 }
 
 func firstOf(clauses []string, n int) []string { return clauses[:min(len(clauses), n)] }

@@ -242,8 +242,8 @@ func Clock(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f'
 // eventSource names an event of the history as a source.
 func eventSource(index int) string { return rundir.HistoryFile + ", event " + strconv.Itoa(index) }
 
-// rawEvent returns an event as the history stores it.
-func rawEvent(e history.Event) string {
+// RawEvent returns an event as the history stores it.
+func RawEvent(e history.Event) string {
 	b, err := history.AppendJSON(nil, e)
 	if err != nil {
 		return err.Error()

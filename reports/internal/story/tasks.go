@@ -55,7 +55,7 @@ func (t *teller) addRuns(f fault) {
 		fact := t.runFact(name(f.Arg), run)
 		fact.ID, fact.fault = f.ID, f.Spec()
 		fact.Source = eventSource(run.events[0].Index)
-		fact.Evidence = []string{rawEvent(run.events[0]), rawEvent(run.events[1])}
+		fact.Evidence = []string{RawEvent(run.events[0]), RawEvent(run.events[1])}
 		t.context = append(t.context, fact)
 	}
 }
