@@ -23,9 +23,13 @@ func (g Group) family() string {
 	return g.Subject()
 }
 
-// familyAmong returns the family of a group. A variant stays with the other groups of its row, even if only it was simulated.
+// familyAmong returns the family of a group. A variant stays with the groups that have its row and its workload, even if
+// only it was simulated.
 func familyAmong(groups []Group, g Group) string {
-	usual := slices.IndexFunc(groups, func(other Group) bool { return other.Row == g.Row && other.Variant == "" })
+	workload := func(g Group) string { return strings.TrimSuffix(g.family(), ", simulated") }
+	usual := slices.IndexFunc(groups, func(other Group) bool {
+		return other.Row == g.Row && other.Variant == "" && workload(other) == workload(g)
+	})
 	if g.Variant != "" && usual >= 0 {
 		return groups[usual].family()
 	}

@@ -242,3 +242,38 @@ func TestAComparisonHasTheLimitsOfAllRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestEachWorkloadOfAVariantStaysInItsOwnTable(t *testing.T) {
+	t.Parallel()
+	both := run("3.6", checker.Valid, 950)
+	both.Workload = "lock,cache"
+	simulated := both
+	simulated.On = "sim"
+	c := Compare([]Group{
+		{Name: "a", Row: "a", Runs: []rundir.Results{both}},
+		{Name: "b", Row: "a", Variant: "with default timers", Runs: []rundir.Results{simulated}},
+	})
+	var tables [][]string
+	for _, part := range c.eachSubject() {
+		var subjects []string
+		for _, column := range part.Columns {
+			subjects = append(subjects, column.Subject)
+		}
+		tables = append(tables, subjects)
+	}
+	if want := [][]string{{"lock", "lock, simulated"}, {"cache", "cache, simulated"}}; !reflect.DeepEqual(tables, want) {
+		t.Errorf("the tables have %q", tables)
+	}
+}
+
+// Shortening a text can join two of its words into one that is too long again.
+func TestANameIsShortenedOnlyOnce(t *testing.T) {
+	t.Parallel()
+	for letters := 10; letters < 1000; letters += 10 {
+		name := strings.Repeat(strings.Repeat("x", letters)+" ", 100)
+		c := Compare([]Group{{Name: name, Runs: []rundir.Results{run("3.6", checker.Valid, 950)}}})
+		if c.Summary[0].Name != c.Columns[0].Name {
+			t.Fatalf("words of %d letters give two names", letters)
+		}
+	}
+}

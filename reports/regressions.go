@@ -124,8 +124,9 @@ const errorRate = 0.01
 // enough if the baseline has no INVALID runs and no planted bugs.
 func CompareBaseline(earlier, later []Group, gates []string) (Baseline, error) {
 	out := Baseline{Worse: []Regression{}}
-	pairs := out.pair(GroupByCluster(earlier...), GroupByCluster(later...))
-	if len(pairs) == 0 && len(out.New) == len(GroupByCluster(later...)) {
+	before, now := GroupByCluster(earlier...), GroupByCluster(later...)
+	pairs := out.pair(before, now)
+	if len(before) == 0 || len(now) > 0 && len(out.New) == len(now) {
 		return out, errors.New("no run of the baseline has the same system, workload and number of nodes as a given run")
 	}
 	var trials []trial

@@ -75,6 +75,7 @@ func TestABaselinePassesOnlyIfEachTestWasComparedWithItsLike(t *testing.T) {
 		"nor does another workload":      {runs{both(checker.Valid)}, runs{both(checker.Invalid)}, checker.Invalid, "worse: lock: "},
 		"a larger cluster is new":        {runs{valid("1")}, runs{valid("1"), with(stale("1"), larger)}, checker.Valid, "new: "},
 		"a missing test":                 {runs{valid("1"), with(valid("1"), counter)}, runs{valid("1")}, checker.Unknown, "not compared: etcd 1 counter"},
+		"no new run has results":         {runs{valid("1")}, nil, checker.Unknown, "not compared: etcd 1 "},
 		"a missing release":              {runs{valid("1"), valid("2")}, runs{valid("2")}, checker.Unknown, "not compared: etcd 1 "},
 		"a weaker test":                  {runs{valid("1")}, runs{with(valid("1"), weaker)}, checker.Unknown, "no new run matches"},
 		"unclear pairs":                  {runs{valid("1"), valid("2")}, runs{valid("3"), valid("4")}, checker.Unknown, "several configurations"},

@@ -47,7 +47,7 @@ type chip struct {
 }
 
 func (c *profile) chip(link string) chip {
-	return chip{No: c.No, Color: c.Color, Name: checker.Short(c.Name), Link: link}
+	return chip{No: c.No, Color: c.Color, Name: c.Name, Link: link}
 }
 
 type lattice struct {
