@@ -396,9 +396,18 @@ func (g Group) frequencyOf(count func(run int) int) (f frequency) {
 	return f
 }
 
+// faultRows returns a row for each kind of fault in the runs.
 func faultRows(groups []Group, of func(Group, string) Cell) []measure {
+	kinds := map[string]bool{}
+	for _, g := range groups {
+		for _, r := range g.Runs {
+			for _, f := range r.Availability.Faults {
+				kinds[kindOfFault(f.Fault)] = true
+			}
+		}
+	}
 	var rows []measure
-	for _, fault := range faultKinds(groups...) {
+	for _, fault := range slices.Sorted(maps.Keys(kinds)) {
 		rows = append(rows, measure{name: fault, of: func(g Group) Cell { return of(g, fault) }})
 	}
 	return rows
@@ -431,18 +440,6 @@ func longest[T any](items []T, of func(T) time.Duration) time.Duration {
 // latency returns the highest latency of the group's runs, or 0 if no operation succeeded.
 func (g Group) latency(of func(rundir.Latency) time.Duration) time.Duration {
 	return max(0, longest(g.calm().Runs, func(r rundir.Results) time.Duration { return of(r.Availability.Latency) }))
-}
-
-func faultKinds(groups ...Group) []string {
-	kinds := map[string]bool{}
-	for _, g := range groups {
-		for _, r := range g.Runs {
-			for _, f := range r.Availability.Faults {
-				kinds[kindOfFault(f.Fault)] = true
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(kinds))
 }
 
 func longestCell(of func(rundir.FaultAvailability) time.Duration) func(Group, string) Cell {

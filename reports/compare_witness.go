@@ -71,11 +71,8 @@ type shownWitness struct {
 	Proof, Story template.HTML
 }
 
-// cards reads the cited runs, and draws their witnesses as their own reports do. w may be nil.
+// cards reads the cited runs, and draws their witnesses as their own reports do.
 func (w *witnesses) cards() (all []witnessCard, err error) {
-	if w == nil {
-		return nil, nil
-	}
 	t, deadline := pageTemplate(), time.Now().Add(citingTime)
 	for _, r := range w.runs {
 		s := r.source(deadline)

@@ -36,17 +36,15 @@ func figure(name string, v float64) fact {
 
 // readableFigure is like figure, but puts names such as "stale_ms_p99" into words.
 func readableFigure(name string, v float64) fact {
-	switch name {
-	case "ok_per_second":
-		return fact{"successful operations per second", figure(name, v).Value}
-	case "ok_percent":
-		return fact{"succeeded", figure(name, v).Value}
-	case "keys_invalid":
-		return fact{"keys with anomalies", figure(name, v).Value}
-	case "early_evictions": // several gets can miss one entry
-		return fact{"gets that missed an entry", figure(name, v).Value}
-	case "lost_percent":
-		return fact{"lost, as a share of the adds", figure(name, v).Value}
+	labels := map[string]string{
+		"ok_per_second":   "successful operations per second",
+		"ok_percent":      "succeeded",
+		"keys_invalid":    "keys with anomalies",
+		"early_evictions": "gets that missed an entry", // several gets can miss one entry
+		"lost_percent":    "lost, as a share of the adds",
+	}
+	if label, has := labels[name]; has {
+		return fact{label, figure(name, v).Value}
 	}
 	for suffix, statistic := range map[string]string{"_max": "maximum", "_median": "median", "_p99": "99th percentile"} {
 		base, ok := strings.CutSuffix(name, suffix)

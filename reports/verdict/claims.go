@@ -238,24 +238,16 @@ func PromiseOf(r *rundir.Results) (_ checker.Guarantee, declared bool) {
 	return *r.Consistency.Promised, true
 }
 
-// StaleReads returns the number of a run's stale reads, and whether its checkers have counted them.
-func StaleReads(r *rundir.Results) (n int, counted bool) {
-	n = r.DamageCounts()["stale-read"]
-	counted = n > 0
-	for _, c := range r.Checks {
-		_, has := c.Figures["stale_reads"]
-		counted = counted || has
-	}
-	return n, counted
-}
-
 // FreshReadsClaim says whether no read was stale.
 func FreshReadsClaim(runs []rundir.Results) Claim {
 	outcome := func(r *rundir.Results) (consistency.Outcome, bool) {
-		n, counted := StaleReads(r)
+		counted := slices.ContainsFunc(r.Checks, func(c rundir.Check) bool {
+			_, has := c.Figures["stale_reads"]
+			return has
+		})
 		strongest, looked := outcomeOf(r, consistency.Linearizable, checker.PerConnection)
 		switch {
-		case n > 0:
+		case r.DamageCounts()["stale-read"] > 0:
 			return consistency.Outcome{Verdict: checker.Invalid}, true
 		case counted || strongest.Verdict == checker.Valid:
 			return consistency.Outcome{Verdict: checker.Valid}, true

@@ -58,7 +58,7 @@ func lossesOf(h *history.History, nodes *nodestates.Timeline, trials []trial, ki
 // availableCell returns the worst loss of a server in any run. An overloaded machine delays a fail-over, so its runs
 // count only if there are no others.
 func (c Candidate) availableCell() Cell {
-	if cell := worstLoss(slices.DeleteFunc(slices.Clone(c.Runs), func(r Run) bool { return r.Overloaded() })); cell.isDecided() {
+	if cell := worstLoss(c.where(func(r Run) bool { return !r.Overloaded() }).Runs); cell.isDecided() {
 		return cell
 	}
 	return worstLoss(c.Runs)

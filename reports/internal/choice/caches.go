@@ -39,28 +39,21 @@ func storeColumn(s situation) column {
 	return c
 }
 
-func racesAndDeath() (races, death column) {
-	races = column{
-		heading: "clients race",
-		meaning: "A client is slow or paused between the store and the cache, while another client writes the same key.",
-		needs:   "a read and a write that another write overtakes",
-	}
-	death = column{
-		heading: "client dies",
-		meaning: "A client dies after its write to the store, and before it has changed the cache.",
-		needs:   "request:kill-client at the store's reply to a write",
-	}
-	return races, death
-}
-
 func cacheTable(candidates []Candidate) *Table {
 	t := &Table{Question: "Which cache should I use?", Header: []string{"cache"}, fields: map[string]string{}, firstHalf: racesColumn}
 	var columns []column
 	for _, s := range storeSituations() {
 		columns = append(columns, storeColumn(s))
 	}
-	races, death := racesAndDeath()
-	columns = append(columns, races, death)
+	columns = append(columns, column{
+		heading: "clients race",
+		meaning: "A client is slow or paused between the store and the cache, while another client writes the same key.",
+		needs:   "a read and a write that another write overtakes",
+	}, column{
+		heading: "client dies",
+		meaning: "A client dies after its write to the store, and before it has changed the cache.",
+		needs:   "request:kill-client at the store's reply to a write",
+	})
 	for _, c := range columns {
 		t.addColumn(c)
 	}
@@ -108,15 +101,9 @@ func (c Candidate) cacheCells() (cells []Cell) {
 	return append(cells, notApplicable(), notApplicable(), c.availableCell(), c.hitRate())
 }
 
-// only returns the candidate with some of its runs.
-func (c Candidate) only(keep func(*cacheRun) bool) Candidate {
-	c.Runs = slices.DeleteFunc(slices.Clone(c.Runs), func(r Run) bool { return !keep(r.cache) })
-	return c
-}
-
 // storeCell returns the cell of a situation of the servers. All damage in a run counts for each of its situations.
 func (c Candidate) storeCell(s situation) Cell {
-	runs := c.only(func(r *cacheRun) bool { return r.met[s] })
+	runs := c.where(func(r Run) bool { return r.cache.met[s] })
 	if cell, found := runs.damageCell(s); found {
 		return cell
 	}
@@ -200,7 +187,7 @@ func (c Candidate) onlyLags() bool {
 
 // raceCell returns what went wrong while the servers were healthy and no client died.
 func (c Candidate) raceCell() Cell {
-	runs := c.only(func(r *cacheRun) bool { return !r.met[holderKilled] && !r.hadServerFault })
+	runs := c.where(func(r Run) bool { return !r.cache.met[holderKilled] && !r.cache.hadServerFault })
 	if cell, found := runs.damageCell(noFault); found {
 		return cell
 	}
@@ -213,11 +200,11 @@ func (c Candidate) raceCell() Cell {
 }
 
 func (c Candidate) deathCell() Cell {
-	runs := c.only(func(r *cacheRun) bool { return r.met[holderKilled] })
+	runs := c.where(func(r Run) bool { return r.cache.met[holderKilled] })
 	if cell, found := runs.damageCell(holderKilled); found {
 		return cell
 	}
-	hadHalfWrite := runs.only(func(r *cacheRun) bool { return r.halfWrites > 0 })
+	hadHalfWrite := runs.where(func(r Run) bool { return r.cache.halfWrites > 0 })
 	if len(hadHalfWrite.Runs) == 0 {
 		return notTested()
 	}
@@ -231,7 +218,7 @@ func (r *remarks) addAboutCache(c Candidate) {
 		return isOfClients || slices.ContainsFunc(storeSituations(), func(s situation) bool { return run.met[s] })
 	}
 	for _, s := range []situation{otherFault, noFault} {
-		runs := c.only(func(run *cacheRun) bool { return !inColumn(run) && run.met[noFault] == (s == noFault) })
+		runs := c.where(func(run Run) bool { return !inColumn(run.cache) && run.cache.met[noFault] == (s == noFault) })
 		if cell, found := runs.damageCell(s); found {
 			r.Add(c.Name, "Other runs showed this "+serverColumn(s).when+": "+cell.String()+".")
 		}

@@ -62,10 +62,15 @@ type Candidate struct {
 	Runs []Run
 }
 
+// where returns the candidate with some of its runs.
+func (c Candidate) where(keep func(Run) bool) Candidate {
+	c.Runs = slices.DeleteFunc(slices.Clone(c.Runs), func(r Run) bool { return !keep(r) })
+	return c
+}
+
 // measured returns the candidate without the runs whose history was not read.
 func (c Candidate) measured() Candidate {
-	c.Runs = slices.DeleteFunc(slices.Clone(c.Runs), func(r Run) bool { return r.lock == nil && r.cache == nil })
-	return c
+	return c.where(func(r Run) bool { return r.lock != nil || r.cache != nil })
 }
 
 // whyUnjudged returns why one of the candidate's runs has no verdict, or "" if each has one.

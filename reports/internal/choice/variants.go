@@ -14,7 +14,10 @@ func (t *Table) separateVariants(candidates []Candidate, tableOf func([]Candidat
 		if variants == nil {
 			continue
 		}
-		cellsOf := func(variant string) []Cell { return tableOf([]Candidate{c.inVariant(variant)}).Rows[0].Cells }
+		cellsOf := func(variant string) []Cell {
+			own := c.where(func(r Run) bool { return r.Variant == variant })
+			return tableOf([]Candidate{own}).Rows[0].Cells
+		}
 		cells := cellsOf("")
 		for _, variant := range variants {
 			for column, other := range cellsOf(variant) {
@@ -47,9 +50,4 @@ func (c Candidate) variants() (names []string) {
 		}
 	}
 	return names
-}
-
-func (c Candidate) inVariant(name string) Candidate {
-	c.Runs = slices.DeleteFunc(slices.Clone(c.Runs), func(r Run) bool { return r.Variant != name })
-	return c
 }

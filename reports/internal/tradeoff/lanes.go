@@ -33,7 +33,7 @@ type lane struct {
 	Bands, OtherBands    []band
 	Reads, Stale, Writes string
 	Lost                 []float64
-	Serves, Found        []Finding
+	Serves, Found        []render.Cell
 }
 
 type band struct{ X, W float64 }
@@ -122,17 +122,17 @@ func (c *profile) lane(side int, length time.Duration, peak [2]float64) lane {
 	for kind, name := range []string{"reads", "writes"} {
 		if n := c.available.serves[side][kind]; n.all > 0 {
 			class := map[bool]render.Tone{true: "up", false: "down"}[n.always()]
-			l.Serves = append(l.Serves, Finding{Text: name + ": " + n.String(), Class: class})
+			l.Serves = append(l.Serves, render.Cell{Text: name + ": " + n.String(), Tone: class})
 		}
 	}
 	share := func(n, all int, noun string) string {
 		return phrase.Thousands(min(n, all)) + " of " + phrase.Plural(all, noun)
 	}
 	if sum.stale > 0 {
-		l.Found = append(l.Found, Finding{Text: share(sum.stale, r.staleReads(), "stale read"), Link: r.staleWitness(), Class: "stale"})
+		l.Found = append(l.Found, render.Cell{Text: share(sum.stale, r.staleReads(), "stale read"), Link: r.staleWitness(), Tone: "stale"})
 	}
 	if sum.lost > 0 {
-		l.Found = append(l.Found, Finding{Text: share(sum.lost, r.lostWrites(), "lost write"), Link: r.lostWitness(), Class: "lost"})
+		l.Found = append(l.Found, render.Cell{Text: share(sum.lost, r.lostWrites(), "lost write"), Link: r.lostWitness(), Tone: "lost"})
 	}
 	return l
 }

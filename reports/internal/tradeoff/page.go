@@ -52,11 +52,8 @@ func (p *Picture) HTML(limits render.Document) (template.HTML, error) {
 func (s Summary) page() render.Document {
 	t := render.Table{Head: append([]string{"configuration"}, s.Header...), Class: "summary"}
 	for _, r := range s.Rows {
-		row := []render.Cell{{Text: r.Name, Link: r.Link, Heading: true, Tone: render.Tone(fmt.Sprint("c", r.Color))}}
-		for _, f := range r.Cells {
-			row = append(row, render.Cell{Text: f.Text, Link: f.Link, Tone: f.Class, Notes: render.Cells(f.Detail)})
-		}
-		t.Rows = append(t.Rows, row)
+		name := render.Cell{Text: r.Name, Link: r.Link, Heading: true, Tone: render.Tone(fmt.Sprint("c", r.Color))}
+		t.Rows = append(t.Rows, append([]render.Cell{name}, r.Cells...))
 	}
 	return render.Document{t, Paragraphs(s.Notes)}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults/nodestates"
 	"github.com/faultline-dev/faultline/checker/outages"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -101,7 +102,7 @@ func writesIn(h *history.History, w window, isWrite func(op int) bool) (n partia
 func (r Run) hasPartial() bool { return r.Timeline != nil && r.Timeline.partial.sent > 0 }
 
 // partialFinding says whether writes went on in all partial partitions of a configuration.
-func (c *profile) partialFinding() Finding {
+func (c *profile) partialFinding() render.Cell {
 	var sum partialWrites
 	var shown Run
 	for _, r := range c.calm {
@@ -113,13 +114,13 @@ func (c *profile) partialFinding() Finding {
 		}
 		sum = sum.plus(r.Timeline.partial)
 	}
-	f := Finding{Text: "writes go on", Link: shown.Section("availability")}
+	f := render.Cell{Text: "writes go on", Link: shown.Section("availability")}
 	switch {
 	case sum.stall > 0:
-		f.Text, f.Class = "no write for "+Duration(sum.stall), "stale"
+		f.Text, f.Tone = "no write for "+Duration(sum.stall), "stale"
 	case sum.paused || !sum.wentOn:
-		return Finding{Text: notTested}
+		return render.Cell{Text: notTested}
 	}
-	f.Detail = fmt.Sprintf("%d %% succeed", 100*sum.ok/sum.sent)
+	f.Notes = render.Cells(fmt.Sprintf("%d %% succeed", 100*sum.ok/sum.sent))
 	return f
 }

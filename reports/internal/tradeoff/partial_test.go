@@ -43,11 +43,11 @@ func TestAPartialPartitionGetsAColumn(t *testing.T) {
 		{"idle", run("n1>n2 n2>n1", 30)},
 	}
 	want := map[string]string{
-		"complete": "not tested, ", "on": "writes go on, 93 % succeed", "idle": "not tested, ",
+		"complete": "not tested", "on": "writes go on, 93 % succeed", "idle": "not tested",
 		"stalls": "no write for 5.2 s, 75 % succeed", "ring": "no write for 5.2 s, 75 % succeed",
 	}
 	for _, row := range New(configs).Summary().Rows {
-		if cell := row.Cells[len(row.Cells)-1]; cell.Text+", "+cell.Detail != want[row.Name] {
+		if cell := row.Cells[len(row.Cells)-1]; withNotes(cell) != want[row.Name] {
 			t.Errorf("%s: got %+v", row.Name, cell)
 		}
 	}

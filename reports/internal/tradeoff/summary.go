@@ -53,15 +53,7 @@ type Summary struct {
 // A Row is a configuration in a Summary.
 type Row struct {
 	chip
-	Cells []Finding
-}
-
-// A Finding is a short statement about a configuration.
-type Finding struct {
-	Text string
-	// Detail adds to Text where there is room. Link is the address of the evidence.
-	Detail, Link string
-	Class        render.Tone
+	Cells []render.Cell
 }
 
 // Summary returns what each configuration promises, and what its runs have shown. Workloads without consistency
@@ -106,13 +98,13 @@ func (p *Picture) hasReads() bool {
 	return slices.ContainsFunc(p.configs, func(c *profile) bool { return c.fresh.Checked() })
 }
 
-func (p *Picture) cell(c *profile, column string) Finding {
-	var f Finding
+func (p *Picture) cell(c *profile, column string) render.Cell {
+	var f render.Cell
 	switch column {
 	case promiseColumn:
 		f = c.promiseFinding()
 	case modelColumn:
-		f = Finding{Text: c.modelWords(p.standing(c)), Link: p.witness(c).Section("ladder"), Class: "strongest"}
+		f = render.Cell{Text: c.modelWords(p.standing(c)), Link: p.witness(c).Section("ladder"), Tone: "strongest"}
 	case staleColumn:
 		f = c.staleFinding()
 	case lostColumn:
@@ -122,19 +114,19 @@ func (p *Picture) cell(c *profile, column string) Finding {
 	case partialColumn:
 		f = c.partialFinding()
 	case runsColumn:
-		f = Finding{Text: phrase.Thousands(c.performed), Link: c.worst.Page}
+		f = render.Cell{Text: phrase.Thousands(c.performed), Link: c.worst.Page}
 	default:
-		f = Finding{Text: c.available.class().String(), Link: c.worst.Section("time")}
+		f = render.Cell{Text: c.available.class().String(), Link: c.worst.Section("time")}
 	}
 	if f.Text == notTested {
-		f.Class = "untested"
+		f.Tone = "untested"
 	}
 	return f
 }
 
-func (c *profile) promiseFinding() Finding {
+func (c *profile) promiseFinding() render.Cell {
 	g, r := c.promise()
-	f := Finding{Text: cmp.Or(checker.Short(g.Model), notChecked), Link: r.Page}
+	f := render.Cell{Text: cmp.Or(checker.Short(g.Model), notChecked), Link: r.Page}
 	if g.Lossy {
 		f.Text += ", lossy"
 	}
@@ -148,7 +140,7 @@ func (c *profile) promiseFinding() Finding {
 		f.Text += inferredMark
 	}
 	if c.kept.Verdict == checker.Invalid {
-		f.Text, f.Class = f.Text+": broken", "lost"
+		f.Text, f.Tone = f.Text+": broken", "lost"
 	}
 	return f
 }
@@ -184,24 +176,24 @@ func absence(c verdict.Claim) string {
 	return notTested
 }
 
-func (c *profile) staleFinding() Finding {
+func (c *profile) staleFinding() render.Cell {
 	if c.stale == 0 {
-		return Finding{Text: absence(c.fresh), Link: c.worst.Section("ladder")}
+		return render.Cell{Text: absence(c.fresh), Link: c.worst.Section("ladder")}
 	}
 	r := slices.MaxFunc(c.Runs, func(a, b Run) int { return a.staleReads() - b.staleReads() })
-	f := Finding{Text: phrase.Thousands(c.stale), Link: r.staleWitness(), Class: "stale"}
+	f := render.Cell{Text: phrase.Thousands(c.stale), Link: r.staleWitness(), Tone: "stale"}
 	if c.stalest > 0 {
-		f.Detail = "up to " + Duration(c.stalest) + " old"
+		f.Notes = render.Cells("up to " + Duration(c.stalest) + " old")
 	}
 	return f
 }
 
-func (c *profile) lostFinding() Finding {
+func (c *profile) lostFinding() render.Cell {
 	if c.lost == 0 {
-		return Finding{Text: absence(c.durable), Link: c.worst.Section("ladder")}
+		return render.Cell{Text: absence(c.durable), Link: c.worst.Section("ladder")}
 	}
 	r := slices.MaxFunc(c.Runs, func(a, b Run) int { return a.lostWrites() - b.lostWrites() })
-	return Finding{Text: phrase.Thousands(c.lost), Link: r.lostWitness(), Class: "lost"}
+	return render.Cell{Text: phrase.Thousands(c.lost), Link: r.lostWitness(), Tone: "lost"}
 }
 
 // WorstDamage returns each count of damage from the run that had the most.
@@ -216,10 +208,10 @@ func WorstDamage(runs []Run) map[string]int {
 }
 
 // anomalyFinding names the worst kind of anomaly in the runs.
-func (c *profile) anomalyFinding() Finding {
+func (c *profile) anomalyFinding() render.Cell {
 	counts := WorstDamage(c.Runs)
 	if c.clean.Verdict != checker.Invalid || len(counts) == 0 {
-		return Finding{Text: absence(c.clean), Link: c.worst.Page}
+		return render.Cell{Text: absence(c.clean), Link: c.worst.Page}
 	}
 	worst := slices.MinFunc(slices.Collect(maps.Keys(counts)), anomaly.Compare)
 	r := slices.MaxFunc(c.Runs, func(a, b Run) int { return a.DamageCounts()[worst] - b.DamageCounts()[worst] })
@@ -227,7 +219,7 @@ func (c *profile) anomalyFinding() Finding {
 	if len(counts) > 1 {
 		text += ", and " + phrase.Plural(len(counts)-1, "other kind")
 	}
-	return Finding{Text: text, Link: r.DamageWitness(worst), Class: "lost"}
+	return render.Cell{Text: text, Link: r.DamageWitness(worst), Tone: "lost"}
 }
 
 // because returns a sentence that says why something was not tested. It returns "" for an overloaded machine,
@@ -236,33 +228,26 @@ func because(what, why string) string {
 	if why == "" || why == verdict.Overloaded {
 		return ""
 	}
-	return fmt.Sprintf("%s%s not tested, because %s.", strings.ToUpper(what[:1]), what[1:], strings.TrimSuffix(why, "."))
+	return fmt.Sprintf("%s not tested, because %s.", phrase.Capital(what), strings.TrimSuffix(why, "."))
 }
 
 // remarks returns the sentences that explain a configuration's row.
 func (p *Picture) remarks(c *profile) []string {
-	var reasons []string
-	subjects := map[string][]string{}
-	add := func(what, why string) {
-		if subjects[why] == nil {
-			reasons = append(reasons, why)
-		}
-		subjects[why] = append(subjects[why], what)
-	}
+	var reasons Remarks // about the columns that were not tested
 	s := p.standing(c)
 	if len(s.Untested) > 0 {
-		add(modelColumn, s.Claims[s.Untested[0]].Why)
+		reasons.Add(modelColumn, s.Claims[s.Untested[0]].Why)
 	}
 	if p.hasReads() {
-		add(promiseColumn, c.kept.Why)
-		add(staleColumn, c.fresh.Why)
-		add(lostColumn, c.durable.Why)
+		reasons.Add(promiseColumn, c.kept.Why)
+		reasons.Add(staleColumn, c.fresh.Why)
+		reasons.Add(lostColumn, c.durable.Why)
 	} else {
-		add(anomaliesColumn, c.clean.Why)
+		reasons.Add(anomaliesColumn, c.clean.Why)
 	}
 	var all []string
-	for _, why := range reasons {
-		all = append(all, because(phrase.List(subjects[why]), why))
+	for _, why := range reasons.sentences {
+		all = append(all, because(phrase.List(reasons.about[why]), why))
 	}
 	if s.UnpromisedLinearizable {
 		all = append(all, "No run violated linearizability, but the system does not promise it.")
@@ -301,13 +286,13 @@ func (p *Picture) notes() []string {
 	return slices.Concat(p.footnotes(), said.Notes(len(p.configs)), Releases(runs))
 }
 
-// Remarks collects sentences about the rows of a table.
+// Remarks collects sentences about the rows or the columns of a table.
 type Remarks struct {
 	sentences []string
 	about     map[string][]string
 }
 
-// Add adds a sentence about the row with the given name.
+// Add adds a sentence about the row or the column with the given name.
 func (r *Remarks) Add(name, sentence string) {
 	if r.about == nil {
 		r.about = map[string][]string{}
@@ -387,12 +372,20 @@ func (p *Picture) Document(heading string) render.Document {
 	for i, c := range p.configs {
 		brief, whole := []string{c.Name}, []string{c.Name}
 		for _, cell := range s.Rows[i].Cells {
-			brief, whole = append(brief, cell.Text), append(whole, strings.TrimSuffix(cell.Text+", "+cell.Detail, ", "))
+			brief, whole = append(brief, cell.Text), append(whole, withNotes(cell))
 		}
 		narrow.Rows = append(narrow.Rows, render.Cells(brief...))
 		wide.Rows = append(wide.Rows, render.Cells(append(whole, c.outageText(), c.latency.String())...))
 	}
 	return render.Document{render.Wide{Block: wide, Narrow: narrow}, render.Gap{}, Paragraphs(s.Notes), render.Gap{}}
+}
+
+func withNotes(cell render.Cell) string {
+	text := cell.Text
+	for _, note := range cell.Notes {
+		text += ", " + note.Text
+	}
+	return text
 }
 
 // Paragraphs returns a paragraph for each note.

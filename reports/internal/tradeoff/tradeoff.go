@@ -14,13 +14,14 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/reads"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
 // Config is a configuration of a system, with its runs.
 type Config struct {
-	Name string
+	Name string // already shortened for a table
 	Runs []Run
 }
 
@@ -51,19 +52,14 @@ func (r Run) Section(id string) string {
 	return r.Page + "#" + id
 }
 
-func (r Run) figure(name string) (float64, bool) {
+// Staleness returns how long ago the value of the stalest read had been replaced.
+func (r Run) Staleness() (d time.Duration, measured bool) {
 	for _, c := range r.Checks {
-		if v, ok := c.Figures[name]; ok {
-			return v, true
+		if ms, ok := c.Figures["stale_ms_max"]; ok {
+			return time.Duration(min(max(ms, 0), 1e12) * float64(time.Millisecond)), true
 		}
 	}
 	return 0, false
-}
-
-// Staleness returns how long ago the value of the stalest read had been replaced.
-func (r Run) Staleness() (d time.Duration, measured bool) {
-	ms, ok := r.figure("stale_ms_max")
-	return time.Duration(min(max(ms, 0), 1e12) * float64(time.Millisecond)), ok
 }
 
 func (r Run) staleReads() int { return r.DamageCounts()[reads.Stale] }
@@ -165,10 +161,7 @@ func profileOf(config Config) *profile {
 	c.kept, c.clean = verdict.PromiseClaim(c.results), verdict.NoAnomalyClaim(c.results)
 	c.fresh, c.durable = verdict.FreshReadsClaim(c.results), verdict.DurabilityClaim(c.results)
 	c.worst = slices.MaxFunc(c.Runs, func(a, b Run) int {
-		if a.drawable() != b.drawable() {
-			return map[bool]int{true: 1, false: -1}[a.drawable()]
-		}
-		return cmp.Or(a.lostWrites()-b.lostWrites(), a.staleReads()-b.staleReads())
+		return cmp.Or(lists.TrueFirst(b.drawable(), a.drawable()), a.lostWrites()-b.lostWrites(), a.staleReads()-b.staleReads())
 	})
 	return c
 }
