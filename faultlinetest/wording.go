@@ -3,10 +3,10 @@ package faultlinetest
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
@@ -15,12 +15,9 @@ func passLine(run faultline.Run) string {
 	var kinds []string
 	effective := 0
 	for _, f := range run.Faults {
-		if !f.Bit {
-			continue
-		}
-		effective++
-		if !slices.Contains(kinds, f.Fault) {
-			kinds = append(kinds, f.Fault)
+		if f.Bit {
+			effective++
+			kinds = lists.AppendNew(kinds, f.Fault)
 		}
 	}
 	faults := "no faults"
@@ -64,7 +61,7 @@ func fieldOf(flag string) string {
 		}
 		words := strings.Split(f.Name, "-")
 		for i, word := range words {
-			words[i] = strings.ToUpper(word[:1]) + word[1:]
+			words[i] = phrase.Capital(word)
 		}
 		return "Test." + strings.Join(words, "")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/checker/cause/guarantee"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/explain/findings"
 	"github.com/faultline-dev/faultline/internal/hunt/requests"
 	"github.com/faultline-dev/faultline/reports/render"
@@ -126,7 +127,7 @@ func (f shownFinding) shortFix() string {
 func sentence(text string) string {
 	first, _, _ := strings.Cut(text, " ")
 	if first != "" && first != "etcd" && strings.Trim(first, "abcdefghijklmnopqrstuvwxyz") == "" {
-		text = strings.ToUpper(text[:1]) + text[1:]
+		text = phrase.Capital(text)
 	}
 	if text != "" && !strings.HasSuffix(text, ".") {
 		text += "."

@@ -5,77 +5,42 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/clients/conffile"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/suites/deployment"
 	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/rundir/experiments"
 )
 
-// A situationTable says what a deployment has lost in each situation.
-type situationTable struct {
-	Columns []string
-	Rows    []situationRow
-	Legend  string
-	// Accept says how to accept the new risks. It is "" if there are none.
-	Accept string
-
-	known deployment.Known
-}
-
+// A situationRow says what a deployment has lost in one situation.
 type situationRow struct {
 	Name  string
 	State State
 	Cells []deployment.Cell
-	// Untested says why there are no cells.
+	// Untested says why a case has no cells. The table leaves it out, since it shows the state.
 	Untested string
 	Folder   string
-	// Causes describe what has happened in the run. Advice and Evidence are the result of the experiments.
-	Causes, Evidence []string
-	Advice           string
+	// Notes stand below the table. They say what has happened in the run, and what the experiments have shown.
+	Notes []string
 
-	isImpossible bool
-	measured     deployment.Row
+	measured deployment.Row
 }
 
-// Label returns that of the row's state.
-func (r situationRow) Label() string { return r.State.Label() }
-
-// Notes returns what stands below the table about a row.
-func (r situationRow) Notes() []string {
-	notes := slices.Clone(r.Causes)
-	if r.Advice != "" {
-		notes = append(notes, r.Advice)
-	}
-	return append(notes, r.Evidence...)
-}
-
-// allNotes is like Notes, but begins with the reason why a row has no cells.
-func (r situationRow) allNotes() []string {
-	if r.Untested == "" {
-		return r.Notes()
-	}
-	return slices.Insert(r.Notes(), 0, r.Untested)
-}
-
-// situationTable returns nil unless the suite tests a deployment.
-func (m Summary) situationTable() *situationTable {
+// situationRows returns nil unless the suite tests a deployment.
+func (m Summary) situationRows() (rows []situationRow) {
 	if m.Suite.survey == nil {
 		return nil
 	}
-	t := &situationTable{Columns: deployment.Columns(), Legend: deployment.Legend, known: m.Suite.survey.known}
 	for _, situation := range m.Suite.survey.situations {
 		i := slices.IndexFunc(m.Cases, func(c CaseSummary) bool { return c.Name == situation.Name })
 		switch {
 		case situation.Impossible != "":
-			t.Rows = append(t.Rows, situationRow{Name: situation.Name, State: Skipped, Untested: "Not tested: " + situation.Impossible + ".", isImpossible: true})
+			rows = append(rows, situationRow{Name: situation.Name, State: Skipped, Notes: []string{"Not tested: " + situation.Impossible + "."}})
 		case i >= 0: // --case or --shard may have left it out
-			t.Rows = append(t.Rows, m.Cases[i].situationRow())
+			rows = append(rows, m.Cases[i].situationRow())
 		}
 	}
-	if m.State() == Unexpected && deployment.Accepting(m.seenRisks()...) != nil {
-		t.Accept = "To accept these risks, copy " + cmp.Or(m.knownFile, deployment.KnownFile) + ", and name the copy with --known."
-	}
-	return t
+	return rows
 }
 
 func (c CaseSummary) situationRow() situationRow {
@@ -89,17 +54,21 @@ func (c CaseSummary) situationRow() situationRow {
 	if c.State == Untested {
 		row.Untested = c.Result()
 	} else {
-		row.Cells, row.Causes = o.row.Cells, c.riskNotes()
-	}
-	if text, err := (&rundir.Folder{Path: o.Folder}).Read(experiments.File); err == nil && o.Folder != "" {
-		found, _ := experiments.Decode(text) // this process has written it
-		row.Advice, row.Evidence = found.Advice, found.Sentences
-	} else if c.State == Unexpected {
-		row.Advice = cmp.Or(c.Expect.acceptance.situation.Untried(c.freshRisks()), "No setting was tried, since --shrink left no time for it.")
+		row.Cells, row.Notes = o.row.Cells, c.riskNotes()
 	}
 	if c.State == Undecided {
-		row.Causes = append(row.Causes, c.Failure.Sentence+" "+c.Failure.Advice)
+		row.Notes = append(row.Notes, c.Failure.Sentence+" "+c.Failure.Advice)
 	}
+	var found experiments.Summary
+	if text, err := (&rundir.Folder{Path: o.Folder}).Read(experiments.File); err == nil && o.Folder != "" {
+		found, _ = experiments.Decode(text) // this process has written it
+	} else if c.State == Unexpected {
+		found.Advice = cmp.Or(c.Expect.acceptance.situation.Untried(c.freshRisks()), "No setting was tried, since --shrink left no time for it.")
+	}
+	if found.Advice != "" {
+		row.Notes = append(row.Notes, found.Advice)
+	}
+	row.Notes = append(row.Notes, found.Sentences...)
 	return row
 }
 
@@ -118,9 +87,7 @@ func (c CaseSummary) riskNotes() (notes []string) {
 	for _, risk := range risks {
 		notes = append(notes, risk.Note)
 		for _, flaw := range risk.Flaws {
-			if !slices.Contains(notes, flaw.Text) {
-				notes = append(notes, flaw.Text)
-			}
+			notes = lists.AppendNew(notes, flaw.Text)
 		}
 		if exceeded := c.Expect.acceptance.known.Exceeded(risk); exceeded != "" && !c.State.Allowed() {
 			notes = append(notes, exceeded)
@@ -151,15 +118,15 @@ func (m Summary) seenRisks() (all []deployment.Risk) {
 
 // situations returns the table of a deployment and the notes below it, or nil for another suite.
 func (m Summary) situations() render.Document {
-	t := m.situationTable()
-	if t == nil {
+	if m.Suite.survey == nil {
 		return nil
 	}
-	table := render.Table{Head: slices.Concat([]string{"", "situation"}, t.Columns), Overflows: true, Class: "situations"}
+	columns := deployment.Columns()
+	table := render.Table{Head: slices.Concat([]string{"", "situation"}, columns), Overflows: true, Class: "situations"}
 	var sections render.Document
-	for _, r := range t.Rows {
+	for _, r := range m.situationRows() {
 		cells := []render.Cell{r.State.Badge(), {Text: r.Name, Link: m.pageOf(r.Folder)}}
-		for i := range t.Columns {
+		for i := range columns {
 			switch {
 			case r.Cells == nil:
 				cells = append(cells, render.Cell{Text: "-"})
@@ -170,15 +137,15 @@ func (m Summary) situations() render.Document {
 			}
 		}
 		table.Rows = append(table.Rows, cells)
-		notes := r.Notes()
-		if r.isImpossible {
-			notes = []string{r.Untested}
-		}
-		body := paragraphs(notes)
+		body := paragraphs(r.Notes)
 		if body != nil && r.State != Expected {
 			body = append(body, reportPath(r.Folder, m.pageOf(r.Folder)))
 		}
-		sections = append(sections, render.Section{Word: r.Label(), Tone: r.State.Tone(), Title: r.Name, Body: body})
+		sections = append(sections, render.Section{Word: r.State.Label(), Tone: r.State.Tone(), Title: r.Name, Body: body})
 	}
-	return render.Document{table, render.Paragraph(t.Legend), sections, render.Gap{}, render.Paragraph(t.Accept)}
+	accept := ""
+	if m.State() == Unexpected && deployment.Accepting(m.seenRisks()...) != nil {
+		accept = "To accept these risks, copy " + cmp.Or(m.knownFile, deployment.KnownFile) + ", and name the copy with --known."
+	}
+	return render.Document{table, render.Paragraph(deployment.Legend), sections, render.Gap{}, render.Paragraph(accept)}
 }

@@ -110,7 +110,7 @@ func (c CaseSummary) byWorkload() (parts []CaseSummary) {
 }
 
 func (c CaseSummary) onlyWorkload(name string) CaseSummary {
-	part := CaseSummary{Case: c.Case, isPart: true}
+	part := CaseSummary{Case: c.Case, Limits: c.Limits, isPart: true} // each limit names its workload, unless it concerns all
 	part.Name, part.Test.Workload = c.Name+": "+name, name
 	for _, o := range c.Runs {
 		own := o
@@ -130,13 +130,11 @@ func (c CaseSummary) onlyWorkload(name string) CaseSummary {
 	return part.decided()
 }
 
-// isSplit reports whether each workload of a case counts as a case of its own, in the result and in JUnit.
-func (c CaseSummary) isSplit() bool { return c.Expect.Documented && len(c.workloadNames()) > 1 }
-
-// counted returns the cases as the result counts them.
+// counted returns the cases as the result and JUnit count them. If a case expects documented behaviour, each of its
+// workloads counts as a case of its own.
 func (m Summary) counted() (all []CaseSummary) {
 	for _, c := range m.Cases {
-		if c.isSplit() {
+		if c.Expect.Documented && len(c.workloadNames()) > 1 {
 			all = append(all, c.byWorkload()...)
 		} else {
 			all = append(all, c)

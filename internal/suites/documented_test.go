@@ -192,6 +192,17 @@ func TestAValidRunWithLostWritesDoesNotClaimNoAnomaly(t *testing.T) {
 	}
 }
 
+func TestRepeatedRunsWithLostWritesGetNoBoundOnAnomalies(t *testing.T) {
+	t.Parallel()
+	for lost, isClean := range map[int]bool{0: true, 2462: false} {
+		lose := func(_ faultline.Test, r *rundir.Results) { r.Consistency.Lost.Count = lost }
+		m := sumOf(t, "{name: s, runs: [{name: a, workload: register, repeat: 3}]}", lose)
+		if notes := strings.Join(m.Cases[0].notes(), " "); strings.Contains(notes, "no anomaly in 3 runs") != isClean {
+			t.Errorf("with %d lost writes in each run, the notes are %q", lost, notes)
+		}
+	}
+}
+
 func TestWhichSuitesFormAGrid(t *testing.T) {
 	t.Parallel()
 	for runs, want := range map[string]string{

@@ -13,7 +13,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/render"
-	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
@@ -100,9 +99,7 @@ func (c CaseSummary) firstAfter() string {
 // omits metrics that are zero in every run.
 func (c CaseSummary) figures() (lines render.List) {
 	all := map[string][]float64{}
-	var runs []rundir.Results
 	for _, o := range c.Runs {
-		runs = append(runs, o.Results)
 		for _, k := range o.Results.Checks {
 			if k.Checker == "stats" || k.Checker == "power" {
 				continue // these figures exist for every case
@@ -118,7 +115,7 @@ func (c CaseSummary) figures() (lines render.List) {
 			lines = append(lines, fmt.Sprintf("%s: %s (%s to %s)", strings.ReplaceAll(name, "_", " "), number(lists.LowerMedian(v)), number(least), number(most)))
 		}
 	}
-	standing := verdict.StandingOf(runs, checker.PerConnection)
+	standing := verdict.StandingOf(c.results(), checker.PerConnection)
 	for _, v := range []checker.Verdict{checker.Valid, checker.Invalid, checker.Unknown} {
 		if models := standing.With(v); len(models) > 0 {
 			lines = append(lines, fmt.Sprintf("%s for each connection: %s", verdict.Claim{Verdict: v}, phrase.List(models)))

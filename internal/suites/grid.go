@@ -79,9 +79,7 @@ func (m Summary) Grid() *Grid {
 
 // place puts a cell into the column of its workload. It returns false if the row has that workload already.
 func (g *Grid) place(row *GridRow, cell *Cell) bool {
-	if !slices.Contains(g.Columns, cell.Workload) {
-		g.Columns = append(g.Columns, cell.Workload)
-	}
+	g.Columns = lists.AppendNew(g.Columns, cell.Workload)
 	g.widen(row)
 	column := slices.Index(g.Columns, cell.Workload)
 	isFree := row.Cells[column] == nil

@@ -6,6 +6,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/checker/cause"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/verdict"
@@ -47,9 +48,7 @@ func (m Summary) gridPage() *gridPage {
 				flawless = append(flawless, row.Title)
 			}
 			names = append(names, damage...)
-			if !slices.Contains(p.States, cell.State) {
-				p.States = append(p.States, cell.State)
-			}
+			p.States = lists.AppendNew(p.States, cell.State)
 		}
 		p.Flawless, p.Lucky = append(p.Flawless, rowList(flawless)), append(p.Lucky, rowList(lucky))
 	}

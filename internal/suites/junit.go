@@ -7,23 +7,14 @@ import (
 	"github.com/faultline-dev/faultline/reports/render"
 )
 
-// WriteJUnit writes summaries as JUnit XML, with a suite for each summary and a test case for each
-// case. Unexpected results are failures. Cases that could not be tested, have an unknown verdict or
-// were not run are errors. A Documented or Known case is skipped, as other tools mark a failure that they expect.
+// WriteJUnit writes summaries as JUnit XML, with a suite for each summary and a test case for each case.
 func WriteJUnit(w io.Writer, summaries ...Summary) error {
 	var all []render.TestSuite
 	for _, m := range summaries {
 		s := render.TestSuite{Name: m.Suite.Name, Out: render.Document{m.warnings(), m.comparisonDocument()}}
-		for _, c := range m.Cases {
-			parts := []CaseSummary{c}
-			if c.isSplit() {
-				parts = c.byWorkload()
-			}
-			for _, part := range parts {
-				part.Limits = c.Limits // each names its workload, unless it concerns all
-				x := part.testCase("faultline." + m.Suite.Name)
-				s.Cases, s.Took = append(s.Cases, x), s.Took+x.Took
-			}
+		for _, c := range m.counted() {
+			x := c.testCase("faultline." + m.Suite.Name)
+			s.Cases, s.Took = append(s.Cases, x), s.Took+x.Took
 		}
 		all = append(all, s)
 	}
@@ -31,7 +22,7 @@ func WriteJUnit(w io.Writer, summaries ...Summary) error {
 }
 
 func (c CaseSummary) testCase(class string) render.TestCase {
-	x := render.TestCase{Name: c.Name, Class: class, Type: string(c.State)}
+	x := render.TestCase{Name: c.Name, Class: class, Problem: c.State.Problem(), Type: string(c.State)}
 	var runs render.Code
 	for _, o := range c.Runs {
 		for _, t := range o.Tries {
@@ -53,14 +44,20 @@ func (c CaseSummary) testCase(class string) render.TestCase {
 	}
 	x.Message, x.Body = sentence, render.Document{render.Paragraph(sentence), rest}
 	x.Out = render.Document{c.Limits.Within(fileLimitLines, render.Screen{}, whereLimitsAre), runs, facts}
-	switch c.State {
+	return x
+}
+
+// Problem returns how JUnit XML marks a case with this state, or "" for a pass. A Documented or Known case is skipped,
+// as other tools mark a failure that they expect.
+func (s State) Problem() render.Problem {
+	switch s {
 	case Expected, ExpectedFailure, Waiting, Running:
 	case Documented, Known:
-		x.Problem = render.Skipped
+		return render.Skipped
 	case Unexpected:
-		x.Problem = render.Failure
+		return render.Failure
 	case Undecided, Untested, Skipped:
-		x.Problem = render.Error
+		return render.Error
 	}
-	return x
+	return ""
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/anomaly"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
@@ -61,8 +62,8 @@ func (c CaseSummary) showsKnownBug(o Outcome) bool { return c.Expect.hasKnownBug
 func knownBugsOf(runs ...Outcome) (references []string) {
 	for _, o := range runs {
 		for _, c := range o.Results.Classes {
-			if c.Reference != "" && !slices.Contains(references, c.Reference) {
-				references = append(references, c.Reference)
+			if c.Reference != "" {
+				references = lists.AppendNew(references, c.Reference)
 			}
 		}
 	}

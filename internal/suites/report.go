@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/faultline-dev/faultline"
@@ -85,19 +86,18 @@ type RiskReport struct {
 	Accepted bool   `json:"accepted"`
 }
 
-// report returns nil if t is nil.
-func (t *situationTable) report() (all []SituationReport) {
-	if t == nil {
-		return nil
-	}
-	for _, r := range t.Rows {
+func (m Summary) situationReports() (all []SituationReport) {
+	for _, r := range m.situationRows() {
+		if r.Untested != "" {
+			r.Notes = slices.Insert(r.Notes, 0, r.Untested)
+		}
 		loss, outage := r.measured.Loss, r.measured.Outage
 		own := SituationReport{
-			Name: r.Name, Result: r.Label(), LostWrites: loss.Writes, Loss: loss.Time, LostOldest: loss.HasOldest,
-			Outage: outage.Length, OutageEnding: string(outage.Ending), Risks: []RiskReport{}, Notes: r.allNotes(),
+			Name: r.Name, Result: r.State.Label(), LostWrites: loss.Writes, Loss: loss.Time, LostOldest: loss.HasOldest,
+			Outage: outage.Length, OutageEnding: string(outage.Ending), Risks: []RiskReport{}, Notes: r.Notes,
 		}
 		for _, risk := range r.measured.Risks {
-			own.Risks = append(own.Risks, RiskReport{string(risk.Damage), risk.Cause, t.known.New(risk) == nil})
+			own.Risks = append(own.Risks, RiskReport{string(risk.Damage), risk.Cause, m.Suite.survey.known.New(risk) == nil})
 		}
 		all = append(all, own)
 	}
@@ -106,7 +106,7 @@ func (t *situationTable) report() (all []SituationReport) {
 
 // Report returns the summary in machine-readable form.
 func (m Summary) Report() Report {
-	r := Report{cmp.Or(m.Suite.Part, "1/1"), m.Suite.Name, m.State(), m.Seed, []CaseReport{}, m.situationTable().report(), fileformat.SuiteReport}
+	r := Report{cmp.Or(m.Suite.Part, "1/1"), m.Suite.Name, m.State(), m.Seed, []CaseReport{}, m.situationReports(), fileformat.SuiteReport}
 	for _, c := range m.Cases {
 		test := spec.WithoutSeed(c.Test)
 		k := CaseReport{c.Name, test, c.State, c.Expect.String(), c.Met, c.Need, c.Of, []RunReport{}, c.allowedBugs(), nil, c.Limits}

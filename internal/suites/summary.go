@@ -12,6 +12,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/anomaly"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/suites/deployment"
 	"github.com/faultline-dev/faultline/reports"
@@ -57,9 +58,8 @@ func (m Summary) subject() string {
 	var versions []string
 	for _, c := range m.Cases {
 		for _, o := range c.Runs {
-			r := o.Results
-			if r.System == m.Suite.Name && r.Version != "" && !slices.Contains(versions, r.Version) {
-				versions = append(versions, r.Version)
+			if r := o.Results; r.System == m.Suite.Name && r.Version != "" {
+				versions = lists.AppendNew(versions, r.Version)
 			}
 		}
 	}
@@ -187,8 +187,8 @@ func (o Outcome) valid() bool { return o.Results.Verdict == checker.Valid }
 // notes returns what tables add to the Result.
 func (c CaseSummary) notes() (all []string) {
 	all = append(c.porcupineNotes(), c.declined...)
-	if c.Bound() != "" {
-		all = append(all, c.Bound())
+	if bound := c.Bound(); bound != "" {
+		all = append(all, bound)
 	}
 	for _, t := range c.Tries() {
 		all = append(all, strings.TrimSpace(t.String()+" "+t.Folder))
@@ -256,7 +256,7 @@ func (t Try) String() string {
 
 // Bound describes how rare anomalies must be, given that none was found: "no anomaly in 10 runs; at
 // 95 % confidence, fewer than 26 % of all runs have one". It returns "" if any run was invalid or
-// fewer than two were valid.
+// had damage that its level allows, or if fewer than two were valid.
 func (c CaseSummary) Bound() string {
 	n := 0
 	for _, o := range c.Runs {
@@ -268,7 +268,7 @@ func (c CaseSummary) Bound() string {
 		case checker.Unknown: // such runs prove nothing, so they do not count
 		}
 	}
-	if n < 2 {
+	if n < 2 || c.damage() != "" {
 		return ""
 	}
 	return fmt.Sprintf("no anomaly in %d runs; at 95 %% confidence, fewer than %s of all runs have one", n, rate(n))
@@ -287,21 +287,6 @@ func (c CaseSummary) Found() string {
 		return ""
 	}
 	return cmp.Or(c.damage(), reports.Damage(c.results()...)) // the runs may name no workload
-}
-
-// Why returns the reasons why runs were not as expected.
-func (c CaseSummary) Why() []string {
-	var why []string
-	for _, o := range c.Runs {
-		if o.State == Expected {
-			continue
-		}
-		s := o.Why(c.Expect)
-		if s != "" && !slices.Contains(why, s) && len(why) < 3 {
-			why = append(why, s)
-		}
-	}
-	return why
 }
 
 // Why returns the reason why the run was not as expected: the result of the run, and the unexpected

@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -144,10 +145,7 @@ func notesOnRun(r *rundir.Results) []string {
 
 func writeLine(w io.Writer, j *recorded.Checked) {
 	r := j.Result
-	engine := r.Engine
-	if engine == "" {
-		engine = "-"
-	}
+	engine := cmp.Or(r.Engine, "-")
 	say(w, "%s\t%v\t%s\t%s\t%d\t%.3f\n", j.Path, r.Verdict, j.Model, engine, r.Ops, float64(r.Duration.Microseconds())/1000)
 	if r.Reason != "" {
 		say(w, "  unknown: %s\n", r.Reason)

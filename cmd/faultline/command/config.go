@@ -9,7 +9,6 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
-	"github.com/faultline-dev/faultline/reports/plain"
 )
 
 // configFlag names the flag with the operator's files.
@@ -56,7 +55,7 @@ func (env *Env) noteFiles(t faultline.Test) {
 	}
 	system, _ := j.System()
 	for _, sentence := range system.Config.Deployment.Summary() {
-		hang(env.Stderr, "", plain.Clean(sentence), env.width())
+		hang(env.Stderr, "", sentence, env.width())
 	}
 	env.warn(system.Config.Deployment.Alarms()...)
 }

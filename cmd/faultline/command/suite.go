@@ -383,7 +383,7 @@ func runSuite(ctx context.Context, env *Env, f *suiteFlags, s suites.Suite, draf
 	if loud {
 		fmt.Fprintf(env.Stderr, "seed %d: suite %s, %d runs\n", j.Seed, s.Name, s.Runs())
 		for _, sentence := range s.Note(parallel) {
-			hang(env.Stderr, "", plain.Clean(sentence), env.width())
+			hang(env.Stderr, "", sentence, env.width())
 		}
 	}
 	shown, stop := watchSuite(env, loud, s, begun)

@@ -11,6 +11,16 @@ func Lacking(some, all []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(x string) bool { return slices.Contains(some, x) })
 }
 
+// AppendNew appends those of the elements that `all` does not have yet.
+func AppendNew[T comparable](all []T, elements ...T) []T {
+	for _, x := range elements {
+		if !slices.Contains(all, x) {
+			all = append(all, x)
+		}
+	}
+	return all
+}
+
 // TrueFirst compares two conditions for a sort, so that the elements that meet them come first.
 func TrueFirst(a, b bool) int {
 	switch {

@@ -1,6 +1,7 @@
 package lists_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/faultline-dev/faultline/internal/base/lists"
@@ -15,5 +16,11 @@ func TestMedians(t *testing.T) {
 		if lower != c.lower || upper != c.upper {
 			t.Errorf("%v: got %d and %d, want %d and %d", c.values, lower, upper, c.lower, c.upper)
 		}
+	}
+}
+
+func TestAppendNew(t *testing.T) {
+	if got := lists.AppendNew([]int{2, 1}, 1, 3, 3, 2, 0); !slices.Equal(got, []int{2, 1, 3, 0}) {
+		t.Errorf("got %v", got)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/explain/findings"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -50,8 +51,8 @@ func NewKnowledge(record *search.Record) *Knowledge {
 
 // Learn applies an entry of the journal.
 func (k *Knowledge) Learn(e Entry) {
-	k.offered = union(k.offered, e.Promises)
-	k.faults = union(k.faults, e.Faults)
+	k.offered = lists.AppendNew(k.offered, e.Promises...)
+	k.faults = lists.AppendNew(k.faults, e.Faults...)
 	if e.Run == nil {
 		return
 	}

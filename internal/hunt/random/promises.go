@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/explain/findings"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/options"
@@ -27,7 +28,7 @@ type Promise struct {
 // promisesOf returns the promises that a job tests.
 func promisesOf(j job.Job) (all []Promise) {
 	for _, m := range j.Members() {
-		all = union(all, promisesOfOne(m))
+		all = lists.AppendNew(all, promisesOfOne(m)...)
 	}
 	return all
 }
@@ -74,22 +75,12 @@ func (s *Tests) promises() []Promise {
 			for _, value := range ranked(o) {
 				p := Promise{Setting: o.Name + "=" + value}
 				if o.Finds[value] == "" || slices.Contains(s.offered, p) {
-					settings = union(settings, []Promise{p})
+					settings = lists.AppendNew(settings, p)
 				}
 			}
 		}
 	}
 	return append(models, settings...)
-}
-
-// union appends the elements that `all` lacks.
-func union[T comparable](all, more []T) []T {
-	for _, p := range more {
-		if !slices.Contains(all, p) {
-			all = append(all, p)
-		}
-	}
-	return all
 }
 
 // Offer records the promises that the hunt can test, and the faults that it can inject. The journal has them for merging.
@@ -134,7 +125,7 @@ func (k *Knowledge) declared() (all []Promise) {
 		if heard == nil {
 			heard = []Promise{offered}
 		}
-		all = union(all, heard)
+		all = lists.AppendNew(all, heard...)
 	}
 	return all
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
 )
@@ -71,10 +72,16 @@ func (r Reached) addWorkloads(s *search.Section) {
 			untested = append(untested, c.Workload)
 		}
 	}
-	if len(untested) == 1 {
-		s.Gaps = append(s.Gaps, "the workload "+untested[0])
-	} else if len(untested) > 1 {
-		s.Gaps = append(s.Gaps, "the workloads "+phrase.List(untested))
+	addGap(s, "workload", untested)
+}
+
+// addGap adds a gap such as "the faults kill and pause", if there are any names.
+func addGap(s *search.Section, noun string, names []string) {
+	if len(names) > 1 {
+		noun += "s"
+	}
+	if len(names) > 0 {
+		s.Gaps = append(s.Gaps, "the "+noun+" "+phrase.List(names))
 	}
 }
 
@@ -91,15 +98,10 @@ func (r Reached) addPromises(s *search.Section) {
 
 // addUntriedFaults names the faults for which the time has not sufficed.
 func (r Reached) addUntriedFaults(s *search.Section) {
-	others := slices.DeleteFunc(slices.Clone(r.UntriedFaults), func(fault string) bool { return fault == member })
-	if len(others) < len(r.UntriedFaults) {
+	if slices.Contains(r.UntriedFaults, member) {
 		s.Gaps = append(s.Gaps, "changes of members")
 	}
-	if len(others) == 1 {
-		s.Gaps = append(s.Gaps, "the fault "+others[0])
-	} else if len(others) > 1 {
-		s.Gaps = append(s.Gaps, "the faults "+phrase.List(others))
-	}
+	addGap(s, "fault", lists.Lacking([]string{member}, r.UntriedFaults))
 }
 
 func (r Reached) addRounds(s *search.Section) {

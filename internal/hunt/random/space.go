@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history/traits/survival"
 	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -160,7 +161,7 @@ func (s *Tests) useOf(w workloads.Workload) (u use, refused error) {
 		s.on, s.version = j.Environment(), j.Test().Version
 		u.modes = append(u.modes, mode{values, spec.FitNodes(s.system, j.Test().Options, nodesMax)})
 		u.alone = w.Alone != "" || w.Nemesis != "" || j.Driver() != nil && !s.parts.Examined.Shares(w.Name)
-		s.offered = union(s.offered, offeredBy(j))
+		s.offered = lists.AppendNew(s.offered, offeredBy(j)...)
 		if instance, err := j.Workload(); err == nil {
 			u.leases, u.readsBack = u.leases || instance.Lease > 0, instance.ReadBack != nil
 		}

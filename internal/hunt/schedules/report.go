@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/serial"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
@@ -66,7 +67,7 @@ func (s *scheduleSearch) report(began time.Duration) *Report {
 	}
 	for _, l := range s.lanes {
 		masks, notes := l.tester.Notes()
-		r.Masks, r.Notes = union(r.Masks, masks), union(r.Notes, notes)
+		r.Masks, r.Notes = lists.AppendNew(r.Masks, masks...), lists.AppendNew(r.Notes, notes...)
 	}
 	if _, damage := s.unseenDamage(); damage != "" {
 		r.Notes = append(r.Notes, damage)
@@ -101,15 +102,6 @@ func (s *scheduleSearch) report(began time.Duration) *Report {
 		r.Notes = append(r.Notes, count+" beyond the required ones had no verdict. The first: "+s.whyUndecided+".")
 	}
 	return r
-}
-
-func union[T comparable](all, more []T) []T {
-	for _, x := range more {
-		if !slices.Contains(all, x) {
-			all = append(all, x)
-		}
-	}
-	return all
 }
 
 // Reach says which bounds are complete, and has sentences on what was not tried or not compared.

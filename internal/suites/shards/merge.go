@@ -12,6 +12,7 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker/coverage"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/suites"
 	"github.com/faultline-dev/faultline/reports/render"
 )
@@ -252,9 +253,7 @@ func suiteCase(suite string, k suites.CaseReport) Case {
 				Anomalies: slices.Sorted(maps.Keys(r.Anomalies)), After: r.Took, Run: r.Run,
 			})
 		}
-		if why := cmp.Or(r.Why, string(r.State)); !slices.Contains(c.Why, why) {
-			c.Why = append(c.Why, why)
-		}
+		c.Why = lists.AppendNew(c.Why, cmp.Or(r.Why, string(r.State)))
 	}
 	return c
 }

@@ -188,14 +188,9 @@ func soonest(run faultline.Run) time.Duration {
 	return after
 }
 
-// addResult adds a failed run to its group.
+// addResult adds a failed run to the group with its workload and anomalies, or to a new group.
 func addResult(all []Group, r Result) []Group {
-	return addGroup(all, Group{Workload: r.Workload, Anomalies: r.Anomalies, Count: 1, Soonest: []Result{r}})
-}
-
-// addGroup merges g into the group with the same workload and anomalies. If there is no such group,
-// it appends g.
-func addGroup(all []Group, g Group) []Group {
+	g := Group{Workload: r.Workload, Anomalies: r.Anomalies, Count: 1, Soonest: []Result{r}}
 	i := slices.IndexFunc(all, func(old Group) bool {
 		return old.Workload == g.Workload && slices.Equal(old.Anomalies, g.Anomalies)
 	})
@@ -207,7 +202,7 @@ func addGroup(all []Group, g Group) []Group {
 }
 
 // mergeGroups merges groups with the same workload and anomalies. Unlike repeated calls to
-// addGroup, it takes linear time, which matters for huge untrusted inputs.
+// addResult, it takes linear time, which matters for huge untrusted inputs.
 func mergeGroups(groups []Group) []Group {
 	merged, index := []Group{}, map[string]int{}
 	for _, g := range groups {

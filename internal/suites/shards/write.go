@@ -192,7 +192,7 @@ func (s Summary) WriteJUnit(w io.Writer) error {
 }
 
 func (c Case) junit() render.TestCase {
-	x := render.TestCase{Name: checker.Short(c.Name), Class: "faultline." + c.Suite, Took: c.Took, Type: string(c.State)}
+	x := render.TestCase{Name: checker.Short(c.Name), Class: "faultline." + c.Suite, Took: c.Took, Problem: c.State.Problem(), Type: string(c.State)}
 	if c.Canary {
 		x.Name = c.Title()
 	}
@@ -202,14 +202,10 @@ func (c Case) junit() render.TestCase {
 	} else if len(c.Groups) > 0 {
 		x.Message = c.Groups[0].String() + ": " + c.Groups[0].Seeds()
 	}
-	switch c.State {
-	case suites.Documented, suites.Known:
-		x.Problem, x.Message = render.Skipped, c.State.Label()+": "+x.Message
-	case suites.Unexpected:
-		x.Problem = render.Failure
-	case suites.Undecided, suites.Untested, suites.Skipped:
-		x.Problem = render.Error
-	default:
+	if x.Problem == render.Skipped {
+		x.Message = c.State.Label() + ": " + x.Message
+	}
+	if x.Problem == "" { // only a problem has a body
 		x.Out = append(x.Body, x.Out)
 	}
 	return x
