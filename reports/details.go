@@ -27,7 +27,8 @@ func (x report) details(statements render.Statements, s render.Screen) render.Do
 	_, statements = statements.Split(render.Explanation, render.CrashState) // their sections have the whole texts
 	d := render.Document{
 		roundsSection(r), x.storySection(), statements, experimentsSection(x.account.experiments),
-		render.Gap{}, render.Code(sequence.Lines(shownExchanges(r))), crashSection(r.CrashState),
+		render.Gap{},
+		render.Code(sequence.Lines(shownExchanges(r))), crashSection(r.CrashState),
 		render.Section{Title: "workloads", Body: render.Document{x.workloadTable()}},
 		x.anomalySections(s), folded("faults", shortened(faultTable(r), 2)), folded("exercised", factLines(pathFacts(r))),
 	}

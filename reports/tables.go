@@ -234,8 +234,11 @@ func modelTable(r rundir.Results, events func(ops []int) []eventLink) render.Tab
 			why.Text = "The same witness as for " + above + "."
 		} else if why.Text != "" {
 			explained[why.Text] = name
-			for _, e := range events(broken[name].Ops) {
-				why.Notes = append(why.Notes, render.Cell{Text: "event " + strconv.Itoa(e.Index), Link: labelled("#", e.Anchor)})
+			for i, e := range events(broken[name].Ops) {
+				if i == 0 {
+					why.Notes = render.Cells("Events:")
+				}
+				why.Notes = append(why.Notes, render.Cell{Text: strconv.Itoa(e.Index), Link: labelled("#", e.Anchor)})
 			}
 		}
 		t.Rows = append(t.Rows, append(row, render.Cell{Text: rungWords[name], Notes: []render.Cell{why}}))

@@ -63,8 +63,10 @@ func WriteText(w io.Writer, s Source, o TextOptions) error {
 	next, others := x.beside(v).Split(render.NextStep)
 	outage, others := others.Split(render.Outage)
 	ending := render.Ending{
-		render.Path{Label: "folder", Text: o.Folder}, render.Path{Label: "report", Text: o.Report},
-		render.Command{Label: "reproduce", Text: x.whole.r.Reproduce}, next, outage, v,
+		render.Path{Label: "folder", Text: o.Folder},
+		render.Path{Label: "report", Text: o.Report},
+		render.Command{Label: "reproduce", Text: x.whole.r.Reproduce},
+		next, outage, v,
 	}
 	return render.Document{x.details(others, screen), render.Gap{}, ending}.WriteText(w, screen)
 }
@@ -133,8 +135,13 @@ func (x report) brief(reportPath string, s render.Screen) render.Document {
 		room -= height(told) + 1
 	}
 	return render.Document{
-		told, render.Gap{}, all.Within(max(room, statementLines), s, "--verbose prints them."), porcupine, render.Gap{},
-		x.workloadTable(), experimentsSection(x.account.experiments), render.Gap{}, append(ending, command),
+		told,
+		render.Gap{},
+		all.Within(max(room, statementLines), s, "--verbose prints them."), porcupine,
+		render.Gap{},
+		x.workloadTable(), experimentsSection(x.account.experiments),
+		render.Gap{},
+		append(ending, command),
 	}
 }
 

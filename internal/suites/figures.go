@@ -32,7 +32,8 @@ func (m Summary) WriteFigures(w io.Writer) error {
 	origin := fmt.Sprintf("%s Seed %d. This file was written by faultline suite --figures.", m.Sentence(), m.Seed)
 	return render.Document{
 		render.Title(m.Suite.Name), render.Paragraph(m.Suite.Description), render.Paragraph(origin),
-		results, m.limits(), render.Section{Title: "The commands", Body: render.Document{commands}},
+		results, m.limits(),
+		render.Section{Title: "The commands", Body: render.Document{commands}},
 	}.WriteMarkdown(w)
 }
 

@@ -66,8 +66,16 @@ func TestLineBreakOfAnErrorBecomesASpace(t *testing.T) {
 func TestEmptyBlocksWriteNothing(t *testing.T) {
 	t.Parallel()
 	d := render.Document{
-		render.Paragraph(""), render.Gap{}, render.List{}, render.Code{}, render.Command{Label: "a"}, render.Path{Label: "a"},
-		render.Section{Title: "a"}, render.Story{}, render.Table{Head: []string{"a"}}, render.Statements{},
+		render.Paragraph(""),
+		render.Gap{},
+		render.List{},
+		render.Code{},
+		render.Command{Label: "a"},
+		render.Path{Label: "a"},
+		render.Section{Title: "a"},
+		render.Story{},
+		render.Table{Head: []string{"a"}},
+		render.Statements{},
 	}
 	if got := d.Text(render.Log()) + strings.TrimSpace(markdown(t, d)) + string(d.HTML()); got != "" {
 		t.Errorf("got %q", got)

@@ -147,7 +147,7 @@ func (all Statements) byNeed() (positions []int) {
 	return positions
 }
 
-// leftOut counts statements by their kind: "3 limits of this result (warning: 1, not exercised: 2)."
+// leftOut counts statements by their kind: "3 limits of this result (warning: 1, not exercised: 2)".
 func leftOut(left Statements, where string) Statement {
 	var counts []string
 	for _, kind := range kinds() {
@@ -209,16 +209,16 @@ func codeSpan(text string) string { return "`" + clean(text) + "`" }
 func codeElement(text string) string { return element("code", "", escapeHTML(text)) }
 
 // withCode escapes a sentence whose commands stand between backticks.
-func withCode(sentence string, text, code func(string) string) (escaped string) {
+func withCode(sentence string, text, code func(string) string) string {
 	parts := strings.Split(sentence, "`")
 	for i, part := range parts {
 		if i%2 == 1 && i < len(parts)-1 {
-			escaped += code(part)
+			parts[i] = code(part)
 		} else {
-			escaped += text(part)
+			parts[i] = text(part)
 		}
 	}
-	return escaped
+	return strings.Join(parts, "")
 }
 
 func (s Statement) html() string {

@@ -203,13 +203,8 @@ func (t Table) markdown() string {
 	if len(t.Rows) == 0 {
 		return ""
 	}
-	line := func(row []Cell) string {
-		text := "|"
-		for _, cell := range row {
-			text += " " + cell.markdown() + " |"
-		}
-		return text
-	}
+	framed := func(c Cell) string { return " " + c.markdown() + " |" }
+	line := func(row []Cell) string { return "|" + joinEach(row, framed, "") }
 	head := make([]Cell, max(len(t.Head), len(t.Rows[0])))
 	copy(head, Cells(t.Head...))
 	rule := strings.Repeat("|---", len(head)) + "|"
@@ -231,27 +226,26 @@ func (t Table) html() string {
 		return ""
 	}
 	title := func(text string) string { return `<th scope="col">` + escapeHTML(phrase.Capital(text)) + "</th>" }
-	row := func(cells []Cell) string {
-		text := "<tr>"
-		for i, cell := range cells {
-			column := "" // a narrow page shows the title in each cell
-			if i < len(t.Head) {
-				column = ` data-column="` + escapeHTML(t.Head[i]) + `"`
-			}
-			tag := "td"
-			if cell.Heading {
-				tag, column = "th", ""
-			}
-			if cell.Heading && len(cells) == 1 {
-				column = ` colspan="100"`
-			}
-			text += "<" + tag + class(cell.background()) + column + ">" + cell.html() + "</" + tag + ">"
-		}
-		return text + "</tr>"
-	}
 	head := element("thead", "", element("tr", "", joinEach(t.Head, title, "")))
-	table := element("table", class(Tone(t.Class)), head+element("tbody", "", joinEach(t.Rows, row, "\n")))
+	table := element("table", class(Tone(t.Class)), head+element("tbody", "", joinEach(t.Rows, t.rowHTML, "\n")))
 	return element("div", ` class="card scroll" tabindex="0"`, table)
+}
+
+func (t Table) rowHTML(cells []Cell) string {
+	var b strings.Builder
+	for i, cell := range cells {
+		tag, attributes := "td", class(cell.background())
+		switch {
+		case cell.Heading && len(cells) == 1:
+			tag, attributes = "th", attributes+` colspan="100"`
+		case cell.Heading:
+			tag = "th"
+		case i < len(t.Head): // a narrow page shows the title in each cell
+			attributes += ` data-column="` + escapeHTML(t.Head[i]) + `"`
+		}
+		b.WriteString("<" + tag + attributes + ">" + cell.html() + "</" + tag + ">")
+	}
+	return element("tr", "", b.String())
 }
 
 // background returns the tone of a whole cell. A badge has its own.

@@ -160,25 +160,35 @@ func TestFiguresComeFromAllAnomalies(t *testing.T) {
 		says, never []string
 	}{
 		"the examples lack the worst node": {
-			faultline.Test{Workload: "register", Bug: "follower-read"}, 2,
-			[]string{"raft returned stale data. ", "examples of the run's 268 stale reads"}, []string{"comes from n"},
+			faultline.Test{Workload: "register", Bug: "follower-read"},
+			2,
+			[]string{"raft returned stale data. ", "examples of the run's 268 stale reads"},
+			[]string{"comes from n"},
 		},
 		"one node": {faultline.Test{Workload: "register", Bug: "stale-read", Nemesis: "partition:leader", Time: 3 * time.Second, Options: steady}, 1, []string{"stale data on n"}, nil},
 		"reads before any fault": {
-			faultline.Test{Workload: "register,lock,cache", Bug: "lost-delete", Nemesis: "partition", Options: steady}, 7107531414057546,
-			[]string{"78 stale reads on 17 keys"}, []string{"seen at 10.2 s", "during partition of n1, n2, n3"},
+			faultline.Test{Workload: "register,lock,cache", Bug: "lost-delete", Nemesis: "partition", Options: steady},
+			7107531414057546,
+			[]string{"78 stale reads on 17 keys"},
+			[]string{"seen at 10.2 s", "during partition of n1, n2, n3"},
 		},
 		"two classes": {
-			faultline.Test{Workload: "register,lock,cache", Bug: "lock-early"}, 6,
-			[]string{"Of the 34 anomalies, 32 are a bug, as expected with --bug lock-early; 2 are documented", "31 double holds in lock"}, nil,
+			faultline.Test{Workload: "register,lock,cache", Bug: "lock-early"},
+			6,
+			[]string{"Of the 34 anomalies, 32 are a bug, as expected with --bug lock-early; 2 are documented", "31 double holds in lock"},
+			nil,
 		},
 		"a set loses writes": {
-			faultline.Test{Workload: "set", Bug: "ack-before-commit", Nemesis: "partition:leader", Options: steady}, 1,
-			[]string{"lost writes"}, []string{"lost element", "Lost element"},
+			faultline.Test{Workload: "set", Bug: "ack-before-commit", Nemesis: "partition:leader", Options: steady},
+			1,
+			[]string{"lost writes"},
+			[]string{"lost element", "Lost element"},
 		},
 		"a cache loses writes": {
-			faultline.Test{Workload: "cache", Bug: "ack-before-commit", Nemesis: "partition:leader", Options: steady}, 2,
-			[]string{"lost write"}, []string{"early eviction", "Early eviction", "resurrected element"},
+			faultline.Test{Workload: "cache", Bug: "ack-before-commit", Nemesis: "partition:leader", Options: steady},
+			2,
+			[]string{"lost write"},
+			[]string{"early eviction", "Early eviction", "resurrected element"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
