@@ -155,6 +155,9 @@ func TestThePageAndJUnitHaveAllWarnings(t *testing.T) {
 			t.Errorf("the %s lacks a warning:\n%s", name, outputs[name])
 		}
 	}
+	if limits := Sum(s, []Outcome{run}).Report().Cases[0].Limits; len(limits) != 2 {
+		t.Errorf("a merge of shards would get %+v", limits)
+	}
 	_, folded, _ := strings.Cut(outputs["page"], "<details><summary>Flags")
 	if strings.Count(outputs["page"], "opt=reads") != 1 || !strings.Contains(folded, "opt=reads") {
 		t.Errorf("the flags are not folded away:\n%s", outputs["page"])

@@ -122,7 +122,7 @@ func (m Summary) situations() render.Document {
 		return nil
 	}
 	columns := deployment.Columns()
-	table := render.Table{Head: slices.Concat([]string{"", "situation"}, columns), Overflows: true, Class: "situations"}
+	table := render.Table{Head: slices.Concat([]string{"result", "situation"}, columns), Overflows: true, Class: "situations"}
 	var sections render.Document
 	for _, r := range m.situationRows() {
 		cells := []render.Cell{r.State.Badge(), {Text: r.Name, Link: m.pageOf(r.Folder)}}

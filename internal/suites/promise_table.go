@@ -227,7 +227,7 @@ func (t *promiseTable) document(isShort bool, page func(folder string) string) r
 	if t == nil {
 		return nil
 	}
-	table := render.Table{Head: slices.Concat([]string{"", "promise"}, t.Ways), Overflows: true, Class: "promises"}
+	table := render.Table{Head: slices.Concat([]string{"result", "promise"}, t.Ways), Overflows: true, Class: "promises"}
 	for _, row := range t.Rows {
 		cells := []render.Cell{{Text: row.Label, Tone: row.State.Tone(), Badge: true, Link: page(row.Folder)}, {Text: row.Name}}
 		if !isShort {

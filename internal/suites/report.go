@@ -43,7 +43,7 @@ type CaseReport struct {
 	KnownBugs []string `json:"known_bugs,omitempty"`
 	// Workloads has the result of each workload, if the case expects documented behaviour.
 	Workloads []Cell `json:"workloads,omitempty"`
-	// Limits has what limits the verdicts of the runs.
+	// Limits has the warnings about the whole suite, and what limits the verdicts of the runs.
 	Limits render.Statements `json:"limits,omitempty"`
 }
 
@@ -109,7 +109,7 @@ func (m Summary) Report() Report {
 	r := Report{cmp.Or(m.Suite.Part, "1/1"), m.Suite.Name, m.State(), m.Seed, []CaseReport{}, m.situationReports(), fileformat.SuiteReport}
 	for _, c := range m.Cases {
 		test := spec.WithoutSeed(c.Test)
-		k := CaseReport{c.Name, test, c.State, c.Expect.String(), c.Met, c.Need, c.Of, []RunReport{}, c.allowedBugs(), nil, c.Limits}
+		k := CaseReport{c.Name, test, c.State, c.Expect.String(), c.Met, c.Need, c.Of, []RunReport{}, c.allowedBugs(), nil, slices.Concat(m.warnings(), c.Limits)}
 		if c.Expect.Documented {
 			k.Workloads = c.cells()
 		}

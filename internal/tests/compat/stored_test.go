@@ -16,6 +16,7 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/storedfields"
+	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
 const (
@@ -258,7 +259,7 @@ func TestRoutesOfServe(t *testing.T) {
 			"GET /compare?run=" + path.Base(first) + "&run=" + path.Base(second): "<table",
 			"GET " + first + "/download.zip":                                     "history.jsonl",
 			"GET " + first + "/history.jsonl":                                    `"invoke"`,
-			"POST " + first + "/check?model=auto&engine=auto":                    "power",
+			"POST " + first + "/check?model=auto&engine=auto":                    "coverage",
 			"POST " + first + "/report":                                          "index.html",
 		}
 		for _, run := range runs {
