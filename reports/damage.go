@@ -19,6 +19,9 @@ func Damage(runs ...rundir.Results) string {
 	text := damageWords(damageCounts(runs))
 	repeats, most := map[string]int{}, 0
 	for _, r := range runs { // the workloads of one run are not several runs
+		if r.Ops.Total == 0 && r.Found() == 0 { // it was not performed
+			continue
+		}
 		repeats[r.Workload]++
 		most = max(most, repeats[r.Workload])
 	}

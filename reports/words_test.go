@@ -91,3 +91,16 @@ func TestAValidHeadlineCountsWhatWasTested(t *testing.T) {
 		t.Errorf("got %q, want it to end with %q", got, want)
 	}
 }
+
+func TestDamageSumsOnlyRunsThatWerePerformed(t *testing.T) {
+	t.Parallel()
+	stale, skipped := run("3.6", checker.Invalid, 950, "stale-read"), rundir.Results{}
+	for want, runs := range map[string][]rundir.Results{
+		"1 stale read":                  {stale, skipped, skipped},
+		"2 stale reads (sum of 2 runs)": {stale, skipped, stale},
+	} {
+		if got := Damage(runs...); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
