@@ -104,7 +104,7 @@ func (v view) situations() render.Table {
 	for _, row := range v.shownRows() {
 		detail, fix := v.causesOf(row)
 		cells := render.Cells(row.Name, string(row.Answer), cmp.Or(detail, row.Detail))
-		cells[1].Badge, cells[1].Tone = true, tones[row.Answer]
+		cells[0].Whole, cells[1].Badge, cells[1].Tone = true, true, tones[row.Answer]
 		if !given[fix] {
 			given[fix], cells[2].Notes = true, []render.Cell{{Text: "Fix: " + fix, Tone: render.Soft}}
 		}

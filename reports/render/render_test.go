@@ -189,3 +189,12 @@ func TestMarkdownMakesNoListOrFormula(t *testing.T) {
 		}
 	}
 }
+
+func TestWholeCellStaysInOneLine(t *testing.T) {
+	t.Parallel()
+	const name = "the servers restart and lose data"
+	row := []render.Cell{{Text: name, Whole: true}, {Text: strings.Repeat("word ", 40)}}
+	if got := (render.Document{render.Table{Rows: [][]render.Cell{row}}}).Text(render.Screen{Width: 60}); !strings.HasPrefix(got, name+"  word") {
+		t.Errorf("got\n%s", got)
+	}
+}

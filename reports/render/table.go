@@ -40,6 +40,8 @@ type Cell struct {
 	Tone Tone
 	// Badge is set for a result such as PASS.
 	Badge bool
+	// Whole keeps the text in one line, as that of a Badge, so that programs can find it.
+	Whole bool
 	// Link is the address to which the cell leads on a page.
 	Link string
 	// Notes stand below the text.
@@ -110,7 +112,7 @@ func withoutNotes(rows [][]Cell) (bare [][]Cell, notes []Document) {
 // wrapped returns the text and the notes of a cell in lines. Those with a long word are wider than the columns.
 func (c Cell) wrapped(columns int) []string {
 	lines := []string{clean(c.Text)}
-	if width(lines[0]) > columns && !c.Badge {
+	if width(lines[0]) > columns && !c.Badge && !c.Whole {
 		lines = wrap(c.Text, columns)
 	}
 	for _, note := range c.Notes {

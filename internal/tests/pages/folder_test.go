@@ -51,7 +51,7 @@ func samples() []sample {
 		{"lock", simulate + "--workload lock --opt recipe=lease --nemesis pause:clients", invalid, run, []string{"#anomaly-1", "#objects"}},
 		{"several", simulate + partitions + "--workload register,cache --opt reads=local", invalid, run, []string{"#by-workload", "#porcupine"}},
 		{"real", "run --on local --workload register,set --opt reads=local " + partitions, anyVerdict, run, []string{"#by-workload"}},
-		{"suite", "suite ../plain.yaml", invalid, suite, []string{".failure", ".cases"}},
+		{"suite", "suite ../plain.yaml", invalid, suite, []string{".section .told", ".cases"}},
 		{"comparing-suite", "suite ../comparing.yaml", invalid, suite, []string{".cmp", "#witnesses"}},
 		{
 			"hunt", "hunt --on local --bug lost-delete --workload cache --nemesis none --nodes 3 --time 3s --rate 200 --seed 1 " +
