@@ -185,18 +185,21 @@ func recoveryTable(r rundir.Results) render.Table {
 }
 
 func checkTable(r rundir.Results) render.Table {
-	t := render.Table{Head: []string{"check", "verdict", "what it checks", "engine", "operations", "time"}}
+	t := render.Table{Head: []string{"check", "verdict", "time", "remarks", "engine", "operations"}}
 	for _, c := range shownChecks(r) {
 		if r.Verdict == checker.Invalid && c.Checker == "power" {
 			c.Reason = "" // an anomaly needs no more coverage
 		}
-		remarks := render.Cell{Text: join(checks.Doc(c.Checker), labelled("– ", c.Reason))}
+		remarks := render.Cell{Text: checks.Doc(c.Checker)}
+		if c.Reason != "" {
+			remarks = render.Cell{Text: c.Reason, Notes: softNotes(remarks.Text)}
+		}
 		for _, name := range slices.Sorted(maps.Keys(c.Figures)) {
 			f := readableFigure(name, c.Figures[name])
 			remarks.Notes = append(remarks.Notes, softNotes(f.Name+": "+f.Value)...)
 		}
-		row := []render.Cell{{Text: checks.Title(c.Checker)}, verdictBadge(c.Verdict, c.Verdict.String()), remarks}
-		t.Rows = append(t.Rows, append(row, render.Cells(c.Engine, phrase.Thousands(c.Ops), short(c.Duration))...))
+		row := []render.Cell{{Text: checks.Title(c.Checker)}, verdictBadge(c.Verdict, c.Verdict.String()), {Text: short(c.Duration)}, remarks}
+		t.Rows = append(t.Rows, append(row, render.Cells(c.Engine, phrase.Thousands(c.Ops))...))
 	}
 	return t
 }

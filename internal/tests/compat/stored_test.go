@@ -16,7 +16,6 @@ import (
 
 	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/storedfields"
-	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
 const (
