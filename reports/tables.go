@@ -185,7 +185,7 @@ func recoveryTable(r rundir.Results) render.Table {
 }
 
 func checkTable(r rundir.Results) render.Table {
-	t := render.Table{Head: []string{"check", "verdict", "time", "remarks", "engine", "operations"}}
+	t := render.Table{Head: []string{"check", "verdict", "engine and time", "remarks", "operations"}}
 	for _, c := range shownChecks(r) {
 		if r.Verdict == checker.Invalid && c.Checker == "power" {
 			c.Reason = "" // an anomaly needs no more coverage
@@ -198,8 +198,9 @@ func checkTable(r rundir.Results) render.Table {
 			f := readableFigure(name, c.Figures[name])
 			remarks.Notes = append(remarks.Notes, softNotes(f.Name+": "+f.Value)...)
 		}
-		row := []render.Cell{{Text: checks.Title(c.Checker)}, verdictBadge(c.Verdict, c.Verdict.String()), {Text: short(c.Duration)}, remarks}
-		t.Rows = append(t.Rows, append(row, render.Cells(c.Engine, phrase.Thousands(c.Ops))...))
+		work := render.Cell{Text: strings.TrimPrefix(c.Engine+", "+short(c.Duration), ", "), Whole: true}
+		badge := verdictBadge(c.Verdict, c.Verdict.String())
+		t.Rows = append(t.Rows, []render.Cell{{Text: checks.Title(c.Checker)}, badge, work, remarks, {Text: phrase.Thousands(c.Ops)}})
 	}
 	return t
 }

@@ -381,11 +381,11 @@ func (p *Picture) Document(heading string) render.Document {
 }
 
 func withNotes(cell render.Cell) string {
-	text := cell.Text
+	texts := []string{cell.Text}
 	for _, note := range cell.Notes {
-		text += ", " + note.Text
+		texts = append(texts, note.Text)
 	}
-	return text
+	return strings.Join(texts, ", ")
 }
 
 // Paragraphs returns a paragraph for each note.
