@@ -34,7 +34,9 @@ func (x report) details(statements render.Statements, s render.Screen) render.Do
 	}
 	for _, w := range x.workloads {
 		models := modelTable(w.r, func([]int) []eventLink { return nil })
-		d = append(d, folded(x.titled("checks", w), shortened(checkTable(w.r), 4)))
+		checks := checkTable(w.r)
+		checks.Overflows = s.Piped // so that a program finds each check in one line
+		d = append(d, folded(x.titled("checks", w), shortened(checks, 4)))
 		if models.Rows != nil {
 			d = append(d, folded(x.titled("consistency", w), shortened(models, len(models.Head)-1), factLines(endFacts(w.r))))
 		}

@@ -25,7 +25,7 @@ const (
 
 // shortened returns a table without its notes, and with only its first rows and columns.
 func shortened(t render.Table, columns int) render.Document {
-	short := render.Table{Head: t.Head[:columns]}
+	short := render.Table{Head: t.Head[:columns], Overflows: t.Overflows}
 	for _, row := range t.Rows[:min(len(t.Rows), openRows*2)] {
 		row = slices.Clone(row[:columns])
 		for i := range row {
