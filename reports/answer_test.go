@@ -358,3 +358,23 @@ func TestAHeadlineDoesNotBlameTheMajorityOfNodesThatDiffer(t *testing.T) {
 		t.Errorf("got %q and %q", alone, differing)
 	}
 }
+
+func TestStoryKeepsItsBeginningBeforeOtherStatements(t *testing.T) {
+	t.Parallel()
+	s := readSynth(t, lostWrite)
+	s.Results.Reproduce = "faultline run" + strings.Repeat(" --flag value", 12)
+	shortened := 0
+	for width := 45; width <= 70; width++ {
+		text := textOf(t, s, TextOptions{Width: width, Brief: true, Folder: "runs/x"})
+		if strings.HasPrefix(text, "what happened") {
+			continue
+		}
+		shortened++
+		if strings.Contains(text, "Planted bug") || strings.Contains(text, "Violated rule") {
+			t.Errorf("with %d columns:\n%s", width, text)
+		}
+	}
+	if shortened == 0 {
+		t.Error("no story was too long")
+	}
+}

@@ -96,7 +96,7 @@ const (
 	// commandLines is the most that the command takes from these lines. The command for a case of a suite can have
 	// ten, and would leave no room for the story.
 	commandLines = 3
-	// statementLines are left for the statements of a run even after a long headline, or a long story.
+	// statementLines are left for the statements of a run after a long headline, and for its limits after a long story.
 	statementLines = 4
 )
 
@@ -125,7 +125,8 @@ func (x report) brief(reportPath string, s render.Screen) render.Document {
 		command = render.Command{Label: "reproduce", Text: r.Reproduce}
 	}
 	room -= height(porcupine) + 1 + height(ending) + min(height(render.Ending{command}), commandLines)
-	told := render.Tail{Block: x.told(s), Most: room - statementLines - 1}
+	reserved := min(height(all.Limits()), statementLines) // the story matters more than the other statements
+	told := render.Tail{Block: x.told(s), Most: room - reserved - 1}
 	if height(told) == 0 && len(lead.Anomalies) > 0 { // the explanation introduces the operations that prove it
 		var explanation render.Statements
 		explanation, all = all.Split(render.Explanation)
@@ -133,11 +134,13 @@ func (x report) brief(reportPath string, s render.Screen) render.Document {
 	}
 	if height(told) > 0 {
 		room -= height(told) + 1
+	} else {
+		reserved = statementLines
 	}
 	return render.Document{
 		told,
 		render.Gap{},
-		all.Within(max(room, statementLines), s, "--verbose prints them."), porcupine,
+		all.Within(max(room, reserved), s, "--verbose prints them."), porcupine,
 		render.Gap{},
 		x.workloadTable(), experimentsSection(x.account.experiments),
 		render.Gap{},
