@@ -29,9 +29,8 @@ var aclWord = regexp.MustCompile(`\([^)]*\)|\S+`)
 func (s *appStore) readServer(ctx context.Context) (serverState, error) {
 	p := s.conn.rdb.Pipeline()
 	functions, settings := p.FunctionDump(ctx), p.ConfigGet(ctx, "*")
-	users, indexes := p.ACLList(ctx), p.FT_List(ctx)
-	commands, _ := p.Exec(ctx) // each command has its own error
-	for _, c := range commands {
+	users, indexes := p.Do(ctx, "acl", "list"), p.FT_List(ctx)
+	for _, c := range sendAll(ctx, p) {
 		var refused driver.Error
 		if c.Err() != nil && !errors.As(c.Err(), &refused) {
 			return serverState{}, c.Err()
@@ -41,7 +40,8 @@ func (s *appStore) readServer(ctx context.Context) (serverState, error) {
 		functions: functions.Val(), settings: settings.Val(),
 		users: map[string][]string{}, indexes: indexes.Val(),
 	}
-	for _, line := range users.Val() { // user NAME RULE…
+	lines, _ := users.StringSlice() // none if the server has refused the command
+	for _, line := range lines {    // user NAME RULE…
 		if words := aclWord.FindAllString(line, -1); len(words) > 2 {
 			state.users[words[1]] = words[2:]
 		}
@@ -65,12 +65,16 @@ func (s *appStore) restoreServer(ctx context.Context) error {
 	}
 	for name := range now.users {
 		if saved.users[name] == nil {
-			p.ACLDelUser(ctx, name)
+			p.Do(ctx, "acl", "deluser", name)
 		}
 	}
 	for name, rules := range saved.users {
 		if !slices.Equal(now.users[name], rules) {
-			p.ACLSetUser(ctx, name, append([]string{"reset"}, rules...)...)
+			command := []any{"acl", "setuser", name, "reset"}
+			for _, rule := range rules {
+				command = append(command, rule)
+			}
+			p.Do(ctx, command...)
 		}
 	}
 	for _, index := range now.indexes {

@@ -88,7 +88,7 @@ func (c *Client) getWatched(ctx context.Context, rdb *driver.Client, r *history.
 func watchAndGet(ctx context.Context, rdb *driver.Client, key string) (value any, left time.Duration, err error) {
 	p := rdb.Pipeline()
 	watch, get, ttl := p.Do(ctx, "WATCH", key), p.Do(ctx, "GET", key), p.Do(ctx, "PTTL", key)
-	_, _ = p.Exec(ctx) // returns the first error of a command
+	sendAll(ctx, p)
 	value, err = resultOf(get)
 	return value, time.Duration(integer(ttl.Val())) * time.Millisecond, errors.Join(watch.Err(), err, ttl.Err())
 }

@@ -49,7 +49,7 @@ func dial(ctx context.Context, t clients.Target, n cluster.Node, port string) (*
 	if port == sentinelPort && access.Password != "" && access.User != ownUser {
 		open := access
 		open.User, open.Password = "", ""
-		if c, err := connect(ctx, t, n, port, open); err == nil || !driver.IsAuthError(err) {
+		if c, err := connect(ctx, t, n, port, open); err == nil || !isAuthError(err) {
 			return c, err
 		}
 	}
@@ -70,11 +70,10 @@ func connect(ctx context.Context, t clients.Target, n cluster.Node, port string,
 	c := &conn{node: n.Name, raw: &clients.Wire{Conn: tcp, Inspect: clients.Replies()}, turn: make(chan struct{}, 1)}
 	var dialed atomic.Bool
 	driver.SetLogger(silent{}) // the logger is global in the driver
-	c.rdb = driver.NewClient(&driver.Options{
-		Addr: addr, Username: access.User, Password: access.Password, Protocol: 2, DisableIdentity: true, ContextTimeoutEnabled: true,
-		MaxRetries: -1, PoolSize: 1, DialerRetries: 1,
-		PipelinePoolSize: -1,                   // EXEC must use the connection of WATCH
-		ReadTimeout:      t.Timeout + patience, // also for writes; an operation's own deadline comes first
+	c.rdb = newDriver(&driver.Options{
+		Addr: addr, Username: access.User, Password: access.Password, Protocol: 2, ContextTimeoutEnabled: true,
+		MaxRetries: -1, PoolSize: 1,
+		ReadTimeout: t.Timeout + patience, // also for writes; an operation's own deadline comes first
 		Dialer: func(context.Context, string, string) (net.Conn, error) {
 			if dialed.Swap(true) {
 				return nil, errRedial
@@ -86,7 +85,7 @@ func connect(ctx context.Context, t clients.Target, n cluster.Node, port string,
 	// server runs. An error reply counts too, since a server that is loading its data rejects
 	// commands.
 	var refused driver.Error
-	if err := c.rdb.Ping(ctx).Err(); err != nil && (!errors.As(err, &refused) || driver.IsAuthError(err)) {
+	if err := c.rdb.Ping(ctx).Err(); err != nil && (!errors.As(err, &refused) || isAuthError(err)) {
 		c.close()
 		return fail(err)
 	}

@@ -123,7 +123,7 @@ func (j *joining) replicate(ctx context.Context) error {
 		if i < j.primaries {
 			continue
 		}
-		id, err := j.conns[i%j.primaries].rdb.ClusterMyID(ctx).Result()
+		id, err := j.conns[i%j.primaries].rdb.Do(ctx, "cluster", "myid").Text()
 		if err != nil {
 			return err
 		}

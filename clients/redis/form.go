@@ -90,7 +90,7 @@ func pipelined(ctx context.Context, rdb *driver.Client, key any, command []any) 
 	p.Do(ctx, "EXISTS", key)
 	own := p.Do(ctx, command...)
 	last := p.Do(ctx, "ECHO", "last")
-	_, _ = p.Exec(ctx) // returns the first error of a command
+	sendAll(ctx, p)
 	if first.Val() != "first" || last.Val() != "last" {
 		// Even an error reply proves nothing now, since it may belong to another command.
 		cause := errors.Join(first.Err(), last.Err())

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	driver "github.com/redis/go-redis/v9"
-
 	"github.com/faultline-dev/faultline/clients"
 )
 
@@ -30,7 +28,7 @@ func refusedAsReplica(ctx context.Context, t clients.Target) error {
 	if err == nil {
 		session.close()
 	}
-	if !driver.IsAuthError(err) {
+	if !isAuthError(err) {
 		return nil
 	}
 	why := "its masterauth is wrong (WRONGPASS)"

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -79,7 +80,7 @@ func TestLongTimeoutsApply(t *testing.T) {
 	if r, err := c.Read(t.Context(), "k"); err != nil || r.Value != int64(7) {
 		t.Errorf("got %v, %v", r.Value, err)
 	}
-	if c.write.rdb.PoolStats().PipelineStats != nil {
+	if pool := reflect.ValueOf(*c.write.rdb.PoolStats()).FieldByName("PipelineStats"); pool.IsValid() && !pool.IsNil() {
 		t.Error("the driver has a second pool, so EXEC could use another connection than WATCH")
 	}
 }

@@ -130,11 +130,11 @@ func execAfter(ctx context.Context, rdb *driver.Client, commands [][]any, delay 
 		queued[i] = p.Do(ctx, c...)
 	}
 	if delay > 0 {
-		_, _ = p.Exec(ctx)         // each command has its own error
+		sendAll(ctx, p)
 		_ = wait.Sleep(ctx, delay) // EXEC fails if ctx has ended
 	}
 	end := p.Do(ctx, "EXEC")
-	_, _ = p.Exec(ctx) // returns the first error of a command
+	sendAll(ctx, p)
 	if err := begin.Err(); err != nil {
 		// If MULTI failed, the server executed each command separately.
 		return nil, fmt.Errorf("MULTI: %v", err) //nolint:errorlint // an error reply that is not definite
