@@ -105,7 +105,7 @@ race-build:
 
 race-1:
 	$(TEST_RACE) -short -timeout 30m ./internal/hunt ./internal/hunt/search ./internal/run/probes/service \
-		$(addprefix ./internal/hunt/,crash random requests schedules)
+		$(addprefix ./internal/hunt/,crash random requests schedules tests)
 
 race-2:
 	$(TEST_RACE) -short -timeout 30m ./history/... ./internal/suites ./reports/serve ./reports/live ./faultlinetest \
@@ -264,7 +264,7 @@ plans: build ## run 100 random 5 s fault schedules against raft and etcd, reusin
 	from=$$((to+1)); echo $$from > bin/plans/$$s; done; done
 
 power-cuts: ## simulate 20 power cuts per system; Redis with fsync=everysec and single-node etcd 3.5.2 must lose writes, current etcd and raft must not
-	FAULTLINE_LONG=1 $(TEST) -run 'TestIntegrationDisk|TestIntegrationPowerLoss' -v -count=1 -timeout 60m ./docker/pods
+	FAULTLINE_LONG=1 $(TEST) -run 'TestIntegrationDisk|TestIntegrationPowerLoss' -v -count=1 -timeout 60m ./docker/pods/tests
 
 .PHONY: kubernetes
 kubernetes: build ## run tests in a temporary two-node Kubernetes cluster; needs root, and builds Kubernetes the first time

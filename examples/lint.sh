@@ -7,7 +7,7 @@ export MAVEN_OPTS="${MAVEN_OPTS:--XX:TieredStopAtLevel=1}"
 [ -x .venv/bin/pip ] || python3 -m venv .venv
 .venv/bin/pip install -q -r requirements-lint.txt
 .venv/bin/ruff check --no-cache .
-.venv/bin/ruff check --no-cache --config ruff.toml ../internal/hunt/testdata ../internal/tests/compat/testdata \
+.venv/bin/ruff check --no-cache --config ruff.toml ../internal/hunt/tests/testdata ../internal/tests/compat/testdata \
 	../internal/tools/confirm ../clients/helpers ../internal/tests/packages/testdata \
 	../internal/tests/ownmodels/testdata ../internal/tests/usersystems/testdata
 .venv/bin/mypy -p faultline -m _faultline_pytest

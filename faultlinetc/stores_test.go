@@ -9,24 +9,32 @@ import (
 	tc "github.com/testcontainers/testcontainers-go"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/etcd"
 	helper "github.com/faultline-dev/faultline/clients/helpers/go/faultline"
-	"github.com/faultline-dev/faultline/clients/redis"
 )
+
+// These systems stand for those of the folder clients, whose drivers would get into each user's go.sum.
+var redis, etcd = systemOf("redis", false), systemOf("etcd", true)
+
+func systemOf(name string, majorityServes bool) (s clients.System) {
+	url := func(address string, _ clients.Access) string { return name + "://" + address }
+	s.Name, s.Promises.MajorityServes = name, majorityServes
+	s.Drivers.Stores = []clients.Store{{Name: name, URL: url}}
+	return s
+}
 
 func storeOf(id string, s clients.System) Store {
 	return Store{Container: &tc.DockerContainer{ID: id}, System: s}
 }
 
 func TestStoresAreServersOfOneSystemOrOfDifferentOnes(t *testing.T) {
-	a, b, member := storeOf("a", redis.System()), storeOf("b", redis.System()), storeOf("c", etcd.System())
+	a, b, member := storeOf("a", redis), storeOf("b", redis), storeOf("c", etcd)
 	withPassword := b
 	withPassword.Password = "secret"
 	for want, stores := range map[string][]Store{
 		"2 <nil>":                   {a, b},
 		"1 <nil>":                   {a, member},
 		"at least one":              nil,
-		"store 2 has no Container":  {a, {System: redis.System()}},
+		"store 2 has no Container":  {a, {System: redis}},
 		"store 1 needs the System":  {storeOf("a", clients.System{})},
 		"store 2 is given twice":    {a, a},
 		"one server of each system": {a, b, member},
@@ -44,8 +52,8 @@ func TestMembersAreOneEntryOfServers(t *testing.T) {
 		system clients.System
 		want   Servers
 	}{
-		{etcd.System(), Servers{"etcd": {"a:1,b:1", "http://a:1,http://b:1"}}},
-		{redis.System(), Servers{"redis": {"a:1", "redis://a:1"}, "redis2": {"b:1", "redis://b:1"}}},
+		{etcd, Servers{"etcd": {"a:1,b:1", "http://a:1,http://b:1"}}},
+		{redis, Servers{"redis": {"a:1", "redis://a:1"}, "redis2": {"b:1", "redis://b:1"}}},
 	} {
 		s := setup{nodes: 2, stores: []Store{storeOf("a", c.system), storeOf("b", c.system)}}
 		if got := s.servers(at); !maps.Equal(got, c.want) {

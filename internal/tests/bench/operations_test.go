@@ -19,7 +19,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
-const applications = "../../hunt/testdata/operations/"
+const applications = "../../hunt/tests/testdata/operations/"
 
 // BenchmarkOperations compares default hunts of applications with those of the binary FAULTLINE_BASE.
 func BenchmarkOperations(b *testing.B) {

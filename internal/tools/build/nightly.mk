@@ -41,7 +41,7 @@ fuzz-briefly:
 
 # A lock with a bug, a correct one, a cache and an application reach all goroutines of these searches.
 race-requests: build
-	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST_RACE) -count=1 -timeout 45m ./internal/hunt \
+	FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST_RACE) -count=1 -timeout 45m ./internal/hunt/tests \
 		-run '^TestIntegration(ProgramsAndTheirTwins|Operations)$$/^(Lock_check-then-delete|Lock|Patient|Cache|on_redis.py_Cart.*)$$'
 
 # The long series in the simulator would add nothing here, since it runs one task at a time. `make series` runs them.
