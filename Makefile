@@ -337,7 +337,7 @@ soak: build ## run the soak suite (4 h 15 min); resumable
 
 .PHONY: pictures
 pictures: ## compare screenshots of the HTML pages with reference images; depends on the installed fonts
-	FAULTLINE_PICTURES=1 FAULTLINE_REQUIRE_CHROMIUM=1 $(TEST) -run TestPictures -count=1 ./reports
+	FAULTLINE_PICTURES=1 FAULTLINE_REQUIRE_CHROMIUM=1 $(TEST) -run TestPictures -count=1 ./reports/tests
 
 exhaustive: ## compare the checkers with brute force on all small histories (1 hour)
 	$(TEST) -run 'TestExhaustive|TestAgreeWithBrute|TestPlanted' -v -count=1 -timeout 3h ./checker/linear

@@ -16,13 +16,14 @@ import (
 	"github.com/faultline-dev/faultline/checker/coverage/advice"
 	"github.com/faultline-dev/faultline/checker/sets"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/synthetic"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/rundir/experiments"
 )
 
-func readSynth(t *testing.T, shape func(*synth, *rundir.Results)) Source {
+func readSynth(t *testing.T, shape func(*synthetic.Run, *rundir.Results)) Source {
 	t.Helper()
-	s, err := Read(synthFolder(t, 400, shape))
+	s, err := Read(synthetic.Folder(t, 400, shape))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,10 +60,10 @@ func everything(t *testing.T, s Source) map[string]string {
 
 func TestEachOutputSaysWhatThePowerCutsNeed(t *testing.T) {
 	t.Parallel()
-	s := readSynth(t, func(s *synth, r *rundir.Results) {
-		staleRead(s, r)
-		s.fault(91, "disk", 0.01, 0.02, []any{"n1"}, map[string]any{"disk": "torn", "needs": "xfs"})
-		s.fault(92, "disk", 0.03, 0.04, []any{"n1"}, map[string]any{"disk": "torn", "needs": "ext4"})
+	s := readSynth(t, func(s *synthetic.Run, r *rundir.Results) {
+		synthetic.StaleRead(s, r)
+		s.Fault(91, "disk", 0.01, 0.02, []any{"n1"}, map[string]any{"disk": "torn", "needs": "xfs"})
+		s.Fault(92, "disk", 0.03, 0.04, []any{"n1"}, map[string]any{"disk": "torn", "needs": "ext4"})
 	})
 	for name, text := range everything(t, s) {
 		if !strings.Contains(text, "needs a power cut on XFS; default ext4 prevents it.") {
@@ -86,7 +87,7 @@ func documented(r *rundir.Results) {
 func TestBriefTextFitsOneScreen(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("many words ", 300)
-	for name, shape := range situations() {
+	for name, shape := range synthetic.Situations() {
 		s := readSynth(t, shape)
 		s.Results.BugDoc, s.Results.Warnings = long, slices.Repeat([]string{long}, 9)
 		for i := range s.Results.Anomalies {
@@ -113,8 +114,8 @@ func TestBriefTextFitsOneScreen(t *testing.T) {
 
 func TestLongScenarioKeepsItsEnd(t *testing.T) {
 	t.Parallel()
-	s := readSynth(t, func(s *synth, r *rundir.Results) {
-		doubleHold(s, r)
+	s := readSynth(t, func(s *synthetic.Run, r *rundir.Results) {
+		synthetic.DoubleHold(s, r)
 		for i := range 100 { // requests that differ, since the diagram folds loops
 			request := "GET " + strings.Repeat("k", i+1)
 			r.Exchanges = append(r.Exchanges, rundir.Exchange{Client: "A", Request: request, Reply: "1"})
@@ -133,7 +134,7 @@ func TestLongScenarioKeepsItsEnd(t *testing.T) {
 
 func TestFullTextHasTheVerdictOnceAtItsEnd(t *testing.T) {
 	t.Parallel()
-	for name, shape := range situations() {
+	for name, shape := range synthetic.Situations() {
 		s := readSynth(t, shape)
 		text := textOf(t, s, TextOptions{})
 		if sentence := Sentence(forReaders(s.Results, s.History)); !strings.HasSuffix(text, "  "+sentence+"\n") || strings.Count(text, sentence) != 1 {
@@ -144,7 +145,7 @@ func TestFullTextHasTheVerdictOnceAtItsEnd(t *testing.T) {
 
 func TestDocumentedBehaviourSaysWhatHeld(t *testing.T) {
 	t.Parallel()
-	s := readSynth(t, staleRead)
+	s := readSynth(t, synthetic.StaleRead)
 	documented(&s.Results)
 	s.Results.Power.Missing = []string{"run longer"}
 	for name, text := range everything(t, s) {
@@ -167,7 +168,7 @@ func TestDocumentedBehaviourSaysWhatHeld(t *testing.T) {
 
 func TestEveryResultSaysThatTheMachineWasOverloaded(t *testing.T) {
 	t.Parallel()
-	for _, shape := range []func(*synth, *rundir.Results){nil, staleRead, didNotBite} {
+	for _, shape := range []func(*synthetic.Run, *rundir.Results){nil, synthetic.StaleRead, synthetic.DidNotBite} {
 		s := readSynth(t, shape)
 		s.Results.Load = &rundir.Load{WaitingPercent: 99, Overloaded: true}
 		for name, text := range everything(t, s) {
@@ -233,12 +234,12 @@ func TestValidRunNamesItsModel(t *testing.T) {
 
 func TestEachClientHasOneName(t *testing.T) {
 	t.Parallel()
-	for name, text := range everything(t, readSynth(t, doubleHold)) {
+	for name, text := range everything(t, readSynth(t, synthetic.DoubleHold)) {
 		if other := regexp.MustCompile(`[Pp]rocess \d+`).FindString(text); other != "" || strings.Contains(text, "owner client-") {
 			t.Errorf("the %s has a process (%q) or an owner", name, other)
 		}
 	}
-	s := readSynth(t, doubleHold)
+	s := readSynth(t, synthetic.DoubleHold)
 	s.Results.System, s.Results.Workload, s.Results.Concurrency = "", "", 0
 	for name, text := range everything(t, s) {
 		if !strings.Contains(text, "Process 12 acquires") || strings.Contains(text, "0 clients") {
@@ -249,13 +250,13 @@ func TestEachClientHasOneName(t *testing.T) {
 
 func TestEachEventHasOneTime(t *testing.T) {
 	t.Parallel()
-	s := readSynth(t, func(s *synth, r *rundir.Results) {
-		staleRead(s, r)
-		for _, e := range s.events {
+	s := readSynth(t, func(s *synthetic.Run, r *rundir.Results) {
+		synthetic.StaleRead(s, r)
+		for _, e := range s.Events {
 			if v, _ := e.Value.(map[string]any); e.Process == history.Nemesis && v["phase"] == "start" {
 				e.Time -= 123 * time.Millisecond // when the injection began
 				e.Type = history.Invoke
-				s.events = append(s.events, e)
+				s.Events = append(s.Events, e)
 			}
 		}
 	})
@@ -273,18 +274,18 @@ func TestEachEventHasOneTime(t *testing.T) {
 }
 
 // failover loses an element at a leader that is cut off. A second partition has nothing to do with that.
-func failover(s *synth, _ *rundir.Results) {
-	s.events = nil
-	s.fault(1, "partition", 0.1, 0.3, []any{"n1"}, map[string]any{"cut": []any{"n1>n2", "n2>n1", "n1>n3", "n3>n1"}})
-	s.fault(2, "partition", 0.5, 0.7, []any{"n2"}, map[string]any{"cut": []any{"n1>n2", "n2>n1", "n2>n3", "n3>n2"}})
-	s.do(s.other+1, "n1", 1200, 1205, "add", "k", int64(1), int64(1))
-	s.do(s.other+2, "n3", 9000, 9005, "read", "k", nil, []any{})
-	s.judges = []checker.Checker{sets.New(sets.Options{})}
+func failover(s *synthetic.Run, _ *rundir.Results) {
+	s.Events = nil
+	s.Fault(1, "partition", 0.1, 0.3, []any{"n1"}, map[string]any{"cut": []any{"n1>n2", "n2>n1", "n1>n3", "n3>n1"}})
+	s.Fault(2, "partition", 0.5, 0.7, []any{"n2"}, map[string]any{"cut": []any{"n1>n2", "n2>n1", "n2>n3", "n3>n2"}})
+	s.Do(s.Other+1, "n1", 1200, 1205, "add", "k", int64(1), int64(1))
+	s.Do(s.Other+2, "n3", 9000, 9005, "read", "k", nil, []any{})
+	s.Judges = []checker.Checker{sets.New(sets.Options{})}
 }
 
 func TestStoryEndsWithTheLoss(t *testing.T) {
 	t.Parallel()
-	s := withLogs(t, synthFolder(t, 10, failover), map[string]map[int]string{
+	s := withLogs(t, synthetic.Folder(t, 10, failover), map[string]map[int]string{
 		"n1": {-500: "1 became leader at term 1", 3500: "1 became follower at term 2", 4000: "Truncating"},
 		"n2": {-500: "2 became follower at term 1", 2000: "2 became leader at term 2", 8000: "Truncating"},
 		"n3": {-500: "3 became follower at term 1", 6000: "3 became leader at term 3"},
@@ -298,10 +299,10 @@ func TestStoryEndsWithTheLoss(t *testing.T) {
 
 func TestStorySaysThatAWriteBeganBeforeAFault(t *testing.T) {
 	t.Parallel()
-	s := readSynth(t, func(s *synth, r *rundir.Results) {
+	s := readSynth(t, func(s *synthetic.Run, r *rundir.Results) {
 		failover(s, r)
-		s.do(s.other+3, "n2", 990, 1005, "add", "j", int64(2), int64(2))
-		s.do(s.other+4, "n3", 1100, 1105, "read", "j", nil, []any{})
+		s.Do(s.Other+3, "n2", 990, 1005, "add", "j", int64(2), int64(2))
+		s.Do(s.Other+4, "n3", 1100, 1105, "read", "j", nil, []any{})
 	})
 	for _, a := range s.Results.Anomalies {
 		told := strings.Join(Story(s, a), "\n")
@@ -361,7 +362,7 @@ func TestAHeadlineDoesNotBlameTheMajorityOfNodesThatDiffer(t *testing.T) {
 
 func TestStoryKeepsItsBeginningBeforeOtherStatements(t *testing.T) {
 	t.Parallel()
-	s := readSynth(t, lostWrite)
+	s := readSynth(t, synthetic.LostWrite)
 	s.Results.Reproduce = "faultline run" + strings.Repeat(" --flag value", 12)
 	shortened := 0
 	for width := 45; width <= 70; width++ {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history/replication"
+	"github.com/faultline-dev/faultline/internal/tests/synthetic"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -25,7 +26,7 @@ func everyOutput(t *testing.T, s Source) map[string]string {
 func TestEachOutputNamesTheDamageThatALockAllows(t *testing.T) {
 	t.Parallel()
 	const want = "The run had 2 overlaps of two holders and 1 lost update."
-	s := readSynth(t, situations()["valid"])
+	s := readSynth(t, synthetic.Situations()["valid"])
 	s.Results.Checks[0].Figures = map[string]float64{"overlaps": 2, "lost_updates": 1}
 	long := strings.Repeat("a warning that competes for the few lines of a brief text ", 5)
 	s.Results.Warnings = []string{long, long, long}
@@ -44,7 +45,7 @@ func TestEachOutputNamesTheDamageThatALockAllows(t *testing.T) {
 
 func TestEachOutputNamesTheWritesThatACrashMayLose(t *testing.T) {
 	t.Parallel()
-	s := readSynth(t, situations()["valid"])
+	s := readSynth(t, synthetic.Situations()["valid"])
 	s.Results.Rollbacks = []replication.Rollback{{Event: "the crash of n1", Writes: 41}}
 	for name, text := range everyOutput(t, s) {
 		if !strings.Contains(text, "explains the loss of up to 41 writes") {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/synthetic"
 )
 
 // clockEvent returns an event of a clock fault as a run records it.
@@ -52,7 +53,7 @@ func TestClocksAreShownOnlyWhereAnyoneAsked(t *testing.T) {
 	if c := newClocks(h, nil, time.Second, nil); c != nil {
 		t.Errorf("got %+v, want no drawing", c)
 	}
-	f := synthFolder(t, 60, staleRead)
+	f := synthetic.Folder(t, 60, synthetic.StaleRead)
 	s, err := Read(f)
 	if err != nil {
 		t.Fatal(err)

@@ -1,34 +1,22 @@
 package reports
 
 import (
-	"errors"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/tests/synthetic"
 	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 // partitioned returns a column with one rendered run, whose partitions each cut off one node.
-func partitioned(t *testing.T, name string, shape func(*synth, *rundir.Results)) Group {
+func partitioned(t *testing.T, name string, shape func(*synthetic.Run, *rundir.Results)) Group {
 	t.Helper()
-	f := synthFolder(t, 1000, shape)
-	r, err := f.Results()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i, fault := range r.Faults {
-		others := slices.DeleteFunc([]string{"n1", "n2", "n3"}, func(n string) bool { return n == fault.Targets[0] })
-		r.Faults[i].Evidence = map[string]any{"sides": fault.Targets[0] + "|" + strings.Join(others, "+")}
-	}
-	stale := float64(len(r.Anomalies))
-	figures := map[string]float64{"stale_ms_max": 13 * stale, "stale_reads": stale}
-	r.Checks = append(r.Checks, rundir.Check{Figures: figures})
-	if err := errors.Join(f.WriteResults(r), Render(f)); err != nil {
+	f, r := synthetic.Partitioned(t, shape)
+	if err := Render(f); err != nil {
 		t.Fatal(err)
 	}
 	return Group{Name: name, Runs: []rundir.Results{r}, Folders: []string{f.Path}, Pages: []string{filepath.Join(f.Path, rundir.IndexFile)}}
@@ -36,7 +24,7 @@ func partitioned(t *testing.T, name string, shape func(*synth, *rundir.Results))
 
 func TestAComparisonHoldsItsWitnesses(t *testing.T) {
 	t.Parallel()
-	groups := []Group{partitioned(t, "correct", nil), partitioned(t, "stale", staleRead), partitioned(t, "lossy", lostWrite)}
+	groups := []Group{partitioned(t, "correct", nil), partitioned(t, "stale", synthetic.StaleRead), partitioned(t, "lossy", synthetic.LostWrite)}
 	var b strings.Builder
 	if err := WriteCompareHTML(&b, Compare(groups), Baseline{}); err != nil {
 		t.Fatal(err)

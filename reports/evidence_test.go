@@ -7,13 +7,14 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/faultline-dev/faultline/internal/tests/synthetic"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 // foreign returns a run's folder, and a private file outside it that no report may contain.
 func foreign(t *testing.T) (f *rundir.Folder, private string) {
 	t.Helper()
-	f = synthFolder(t, 100, staleRead)
+	f = synthetic.Folder(t, 100, synthetic.StaleRead)
 	private = filepath.Join(t.TempDir(), "private")
 	if err := os.WriteFile(private, []byte("2026-11-23T03:36:10.5Z a secret\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -6,12 +6,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/faultline-dev/faultline/internal/tests/synthetic"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 // FuzzFolder checks that no test.json, results.json or nodes.json makes a report panic.
 func FuzzFolder(f *testing.F) {
-	folder := synthFolder(f, 50, nil)
+	folder := synthetic.Folder(f, 50, nil)
 	test, err := folder.Read(rundir.TestFile)
 	if err != nil {
 		f.Fatal(err)

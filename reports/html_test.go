@@ -2,7 +2,6 @@ package reports
 
 import (
 	"bufio"
-	"context"
 	"io"
 	"os"
 	"path/filepath"
@@ -10,17 +9,16 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/checker/versions"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/citation"
+	"github.com/faultline-dev/faultline/internal/tests/synthetic"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 func TestRenderStaleRead(t *testing.T) {
 	t.Parallel()
-	f := synthFolder(t, 60, staleRead)
+	f := synthetic.Folder(t, 60, synthetic.StaleRead)
 	if err := Render(f); err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +52,7 @@ func TestRenderDegrades(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := synthFolder(t, 200, staleRead)
+			f := synthetic.Folder(t, 200, synthetic.StaleRead)
 			before, err := os.ReadFile(filepath.Join(f.Path, rundir.ResultsFile))
 			if err != nil {
 				t.Fatal(err)
@@ -78,33 +76,6 @@ func TestRenderDegrades(t *testing.T) {
 	}
 }
 
-// hostile puts scripts into every value that can come from a system or a results.json.
-func hostile(s *synth, r *rundir.Results) {
-	const evil = "</script><script>alert(1);window.hostileRan=1</script>\"'`${alert(1)}<img src=x onerror=window.hostileRan=1>\u2028\x00\x1b[31m"
-	for i := range s.events {
-		e := &s.events[i]
-		if e.Process == history.Nemesis {
-			continue
-		}
-		e.Key, e.Node = evil, evil
-		if e.Type != history.OK && e.Type != history.Invoke {
-			e.Error = evil
-		}
-		if e.F == "read" && e.Type == history.OK {
-			e.Value = map[string]any{evil: []any{evil}}
-		}
-	}
-	s.judges = []checker.Checker{checker.Func(evil, func(context.Context, *history.History) checker.Result {
-		return checker.Result{
-			Engine: evil, Verdict: checker.Invalid, Reason: evil, Figures: map[string]float64{"stale" + evil: 1},
-			Anomalies: []checker.Anomaly{{Name: evil, Key: evil, Explain: evil, Ops: []int{0, 1, 2}}},
-		}
-	})}
-	r.System, r.Version, r.Workload, r.Nemesis, r.On, r.Reproduce = evil, evil, evil, []string{evil}, evil, evil
-	r.Ladder = map[string]checker.Verdict{evil: checker.Invalid}
-	r.Power = coverage.Detail{Missing: []string{evil}, Rules: []coverage.Rule{{Rule: evil, Got: evil, Missing: evil}}}
-}
-
 // TestSummariesGiveNoCommands checks that a CI service executes nothing if a job prints summary.md.
 func TestSummariesGiveNoCommands(t *testing.T) {
 	t.Parallel()
@@ -118,7 +89,7 @@ func TestSummariesGiveNoCommands(t *testing.T) {
 // TestHostileValuesStayText checks that scripts in such values appear as text.
 func TestHostileValuesStayText(t *testing.T) {
 	t.Parallel()
-	f := synthFolder(t, 100, hostile)
+	f := synthetic.Folder(t, 100, synthetic.Hostile)
 	if err := Render(f); err != nil {
 		t.Fatal(err)
 	}
@@ -143,12 +114,12 @@ func TestHostileValuesStayText(t *testing.T) {
 // TestOperationsOnSeveralKeysNameThem checks the table of an anomaly whose title names only one key.
 func TestOperationsOnSeveralKeysNameThem(t *testing.T) {
 	t.Parallel()
-	f := synthFolder(t, 60, func(s *synth, _ *rundir.Results) {
-		s.do(s.other+1, "n1", 2500, 2509, "write", "a", int64(7001), int64(7001))
-		s.events[len(s.events)-1].Version = 9
-		s.do(s.other+2, "n2", 2505, 2518, "write", "b", int64(7002), int64(7002))
-		s.events[len(s.events)-1].Version = 9
-		s.judges = append(s.judges, versions.New(history.PerStore))
+	f := synthetic.Folder(t, 60, func(s *synthetic.Run, _ *rundir.Results) {
+		s.Do(s.Other+1, "n1", 2500, 2509, "write", "a", int64(7001), int64(7001))
+		s.Events[len(s.Events)-1].Version = 9
+		s.Do(s.Other+2, "n2", 2505, 2518, "write", "b", int64(7002), int64(7002))
+		s.Events[len(s.Events)-1].Version = 9
+		s.Judges = append(s.Judges, versions.New(history.PerStore))
 	})
 	if err := Render(f); err != nil {
 		t.Fatal(err)
@@ -161,7 +132,7 @@ func TestOperationsOnSeveralKeysNameThem(t *testing.T) {
 
 func TestTheChartOfHoldsHasATimeAxis(t *testing.T) {
 	t.Parallel()
-	page := outputsOf(t, synthFolder(t, 60, situations()["double-hold"]))[rundir.IndexFile]
+	page := outputsOf(t, synthetic.Folder(t, 60, synthetic.Situations()["double-hold"]))[rundir.IndexFile]
 	_, chart, _ := strings.Cut(page, `<div class="lanes">`)
 	chart, _, _ = strings.Cut(chart, "</div>")
 	if !strings.Contains(chart, ">0 s</span>") || strings.Count(chart, `<span class="x"`) < 3 {

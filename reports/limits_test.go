@@ -11,13 +11,14 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/tests/synthetic"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 // rendered returns the page of a run with this trace and changed results.
 func rendered(t *testing.T, trace rundir.Trace, change func(*rundir.Results)) string {
 	t.Helper()
-	f := synthFolder(t, 100, staleRead)
+	f := synthetic.Folder(t, 100, synthetic.StaleRead)
 	r, err := f.Results()
 	if err != nil {
 		t.Fatal(err)
@@ -70,7 +71,7 @@ func TestMessagesAreLimited(t *testing.T) {
 func TestLongNamesAreNotRepeated(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 10_000)
-	f := synthFolder(t, 100, staleRead)
+	f := synthetic.Folder(t, 100, synthetic.StaleRead)
 	r, err := f.Results()
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/history"
 	faultevents "github.com/faultline-dev/faultline/history/evidence"
+	"github.com/faultline-dev/faultline/internal/tests/synthetic"
 	"github.com/faultline-dev/faultline/reports/internal/story"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/rundir/experiments"
@@ -21,7 +22,7 @@ type values = map[string]any
 
 // A sketch is a short history with anomalies. Times are in milliseconds, and each operation takes 5.
 type sketch struct {
-	synth
+	synthetic.Run
 
 	anomalies []checker.Anomaly // their Ops are the times of the invocations
 	faultIDs  int
@@ -30,7 +31,7 @@ type sketch struct {
 func millis(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 
 func (s *sketch) call(at int, node, f, key string, in, out any) {
-	s.do(at, node, at, at+5, f, key, in, out)
+	s.Do(at, node, at, at+5, f, key, in, out)
 }
 
 func (s *sketch) set(at int, key string, v int64, ttl int) {
@@ -39,8 +40,8 @@ func (s *sketch) set(at int, key string, v int64, ttl int) {
 }
 
 func (s *sketch) inject(from, to int, fault, node string) {
-	s.length, s.faultIDs = 10*time.Second, s.faultIDs+1
-	s.fault(s.faultIDs, fault, float64(from)/10_000, float64(to)/10_000, []any{node}, nil)
+	s.Length, s.faultIDs = 10*time.Second, s.faultIDs+1
+	s.Fault(s.faultIDs, fault, float64(from)/10_000, float64(to)/10_000, []any{node}, nil)
 }
 
 // shows adds an anomaly that the last of some operations has shown.
@@ -51,8 +52,8 @@ func (s *sketch) shows(name, key, form string, ops ...int) {
 // source returns the run. examined is the content of its shrink.json, or "".
 func (s *sketch) source(t *testing.T, examined string) Source {
 	t.Helper()
-	slices.SortStableFunc(s.events, func(a, b history.Event) int { return cmp.Compare(a.Time, b.Time) })
-	h, err := history.Of(s.events...)
+	slices.SortStableFunc(s.Events, func(a, b history.Event) int { return cmp.Compare(a.Time, b.Time) })
+	h, err := history.Of(s.Events...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +61,7 @@ func (s *sketch) source(t *testing.T, examined string) Source {
 	for _, a := range s.anomalies {
 		a.Ops = slices.Clone(a.Ops)
 		for n, at := range a.Ops {
-			a.Ops[n] = slices.IndexFunc(s.events, func(e history.Event) bool { return e.Type == history.Invoke && e.Time == millis(at) })
+			a.Ops[n] = slices.IndexFunc(s.Events, func(e history.Event) bool { return e.Type == history.Invoke && e.Time == millis(at) })
 		}
 		run.Results.Anomalies = append(run.Results.Anomalies, rundir.Anomaly{Anomaly: a})
 	}
@@ -175,7 +176,7 @@ func TestStoryOfATokenHasItsLastHolder(t *testing.T) {
 	grant(100, 1)
 	grant(700, 2)
 	grant(1300, 3)
-	s.do(1300, "n1", 1400, 1900, "release", "k", values{"owner": "a"}, "?")
+	s.Do(1300, "n1", 1400, 1900, "release", "k", values{"owner": "a"}, "?")
 	grant(3000, 1)
 	s.shows("fence-regression", "k", "", 100, 3000)
 	requireStory(t, s.source(t, ""), "(token 1)", "(token 3)", "1.805 s The lease of", "(token 1)", "not (token 2)")
@@ -254,7 +255,7 @@ func TestStoryFindsTheKeyOfAnImpossibleReply(t *testing.T) {
 	s := &sketch{}
 	s.set(100, "k", 6, 1000)
 	s.call(1102, "n1", "get", "k", nil, nil)
-	s.events[len(s.events)-1].Type = history.Fail
+	s.Events[len(s.Events)-1].Type = history.Fail
 	s.anomalies = []checker.Anomaly{{Name: "impossible-reply", Time: millis(1108)}}
 	requireStory(t, s.source(t, ""), "set 6 for 1 s on k", "k expires while the next request is under way", "the reply is impossible")
 }
@@ -268,7 +269,7 @@ func TestStoryHasTheCompactionAtTheRevisionOfItsChange(t *testing.T) {
 		for i, outcome := range []history.Type{history.Invoke, history.OK} {
 			e := task.Event(outcome, nil)
 			e.Time = millis(200 + 100*n + i)
-			s.events = append(s.events, e)
+			s.Events = append(s.Events, e)
 		}
 	}
 	s.call(100, "n1", "write", "", "delete k0", "r9; n1 k0=4 r6 c2 v3")
@@ -287,7 +288,7 @@ func TestStoryHasTheEndOfALease(t *testing.T) {
 	lock := &sketch{}
 	lock.call(100, "n1", "acquire", "k", values{"owner": "a"}, values{"owner": "a", "lease_ns": lease})
 	lock.call(700, "n1", "acquire", "k", values{"owner": "b"}, values{"owner": "b", "lease_ns": lease})
-	lock.do(100, "n1", 200, 805, "update", "k", values{"owner": "a"}, values{"owner": "a", "wrote": int64(1)})
+	lock.Do(100, "n1", 200, 805, "update", "k", values{"owner": "a"}, values{"owner": "a", "wrote": int64(1)})
 	lock.shows("lost-update-under-lock", "k", "", 100, 700, 200)
 	requireStory(t, lock.source(t, ""), "acquires", "0.605 s The lease of", "acquires", "at 0.200 s, before its lease ended")
 
@@ -324,7 +325,7 @@ func TestStoryOfAContradictionHasTheAnswerThatNoOrderExplains(t *testing.T) {
 	s := &sketch{}
 	s.call(100, "n1", "take", "k", int64(1), int64(1))
 	for process := range 4 {
-		s.do(process, "n1", 190+process, 900, "take", "k", int64(1), int64(2+process))
+		s.Do(process, "n1", 190+process, 900, "take", "k", int64(1), int64(2+process))
 	}
 	s.call(200, "n2", "last", "k", nil, int64(77))
 	s.shows("nonlinearizable", "k", "", 100, 190, 191, 192, 193, 200)

@@ -4,87 +4,36 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/checker/sets"
 	"github.com/faultline-dev/faultline/internal/tests/speed"
+	"github.com/faultline-dev/faultline/internal/tests/synthetic"
 	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
-// markup is a log line and a file's name that must stay text.
-const markup = `<img src=x onerror=window.ran=1><b>`
-
-// truncation is a run in which n2 misses three elements, dies at a rename, and then leads. A later
-// partition loses a fourth element.
-func truncation(s *synth, _ *rundir.Results) {
-	s.events = nil
-	s.fault(1, "pause", 0.1, 0.4, []any{"n2"}, nil)
-	s.fault(2, "kill", 0.45, 0.5, []any{"n2"}, nil)
-	s.fault(3, "partition", 0.8, 0.85, []any{"n3"}, nil)
-	for i, at := range []int{1200, 2500, 3900} {
-		s.do(s.other+i, "n1", at-5, at, "add", "k", int64(i+1), int64(i+1))
-	}
-	s.do(s.other+4, "n1", 7000, 7005, "read", "k", nil, []any{})
-	s.do(s.other+5, "n3", 8100, 8105, "add", "k", int64(4), int64(4))
-	s.do(s.other+6, "n1", 9000, 9005, "read", "k", nil, []any{})
-	s.judges = []checker.Checker{sets.New(sets.Options{})}
-}
-
-// withLogs replaces the logs of a run, and tells it their roles and paths.
-func withLogs(tb testing.TB, f *rundir.Folder, logs map[string]map[int]string) Source {
+func sourceOf(tb testing.TB, f *rundir.Folder) Source {
 	tb.Helper()
 	s, err := Read(f)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	s.Test.Roles = []rundir.Role{
-		{Name: "leader", Log: ` became leader at term `, Leads: true},
-		{Name: "follower", Log: ` became follower at term `},
-		{Name: "candidate", Log: ` became (pre-)?candidate at term `},
-	}
-	s.Test.Paths = []rundir.Path{
-		{Name: "trunc", Log: `Truncating`, Did: "truncates its log", Discards: true},
-		{Name: "snapshot-taken", Log: `"msg":"saved snapshot( to disk)?"`},
-		{Name: "compaction", Log: `"msg":"finished scheduled compaction"`},
-		{Name: "defragmentation", Log: `"msg":"(finished defragmenting directory|defragmented)"`},
-	}
-	for node, lines := range logs {
-		var b strings.Builder
-		for _, ms := range slices.Sorted(maps.Keys(lines)) {
-			at := s.Test.Started.Add(time.Duration(ms) * time.Millisecond)
-			fmt.Fprintln(&b, at.Format(time.RFC3339Nano), lines[ms])
-		}
-		if err := os.WriteFile(filepath.Join(f.Path, rundir.NodesDir, node, "raft.log"), []byte(b.String()), 0o600); err != nil {
-			tb.Fatal(err)
-		}
-	}
-	if err := f.WriteTest(*s.Test); err != nil {
-		tb.Fatal(err)
-	}
 	return s
 }
 
-// truncationRun returns the run with its logs and its schedule. file is the file that n2 renames.
+func withLogs(tb testing.TB, f *rundir.Folder, logs map[string]map[int]string) Source {
+	tb.Helper()
+	synthetic.ReplaceLogs(tb, f, logs)
+	return sourceOf(tb, f)
+}
+
 func truncationRun(t *testing.T, file string) (*rundir.Folder, Source) {
 	t.Helper()
-	f := synthFolder(t, 10, truncation)
-	step := map[string]any{"id": "2", "when": map[string]any{"after": "rename"}, "done": map[string]any{"event": file}}
-	if err := f.WritePlan(map[string]any{"steps": []any{step}}); err != nil {
-		t.Fatal(err)
-	}
-	return f, withLogs(t, f, map[string]map[int]string{
-		"n1": {-500: "1 became leader at term 1", 5400: "1 became follower at term 2", 6000: "Truncating " + markup},
-		"n2": {-500: "2 became follower at term 1", 5500: "2 became leader at term 2"},
-		"n3": {},
-	})
+	f := synthetic.TruncationRun(t, file)
+	return f, sourceOf(t, f)
 }
 
 func TestStoryOfATruncation(t *testing.T) {
@@ -142,7 +91,7 @@ func TestStoryLeavesOutWhatIsUnknown(t *testing.T) {
 
 func TestStoryNamesThePausedHolder(t *testing.T) {
 	t.Parallel()
-	s, err := Read(synthFolder(t, 60, situations()["double-hold"]))
+	s, err := Read(synthetic.Folder(t, 60, synthetic.Situations()["double-hold"]))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +110,7 @@ func TestStoryNamesThePausedHolder(t *testing.T) {
 func TestStoryNamesNoNodeForAClientProgram(t *testing.T) {
 	t.Parallel()
 	for _, situation := range []string{"double-hold", "stale-read"} {
-		s, err := Read(synthFolder(t, 400, situations()[situation]))
+		s, err := Read(synthetic.Folder(t, 400, synthetic.Situations()[situation]))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -189,30 +138,6 @@ func TestOneCardForEachIncident(t *testing.T) {
 	}
 }
 
-// storyProblems lists what is wrong with the story on the open page.
-const storyProblems = `(() => {
-	const out = [], all = q => [...document.querySelectorAll(q)].filter(e => e.checkVisibility());
-	const box = e => e.getBoundingClientRect();
-	const overlap = (a, b) => a.left < b.right - 1 && b.left < a.right - 1 && a.top < b.bottom - 1 && b.top < a.bottom - 1;
-	const light = color => color.match(/[\d.]+/g).slice(0, 3)
-		.map(c => ((c / 255 + 0.055) / 1.055) ** 2.4).reduce((sum, c, i) => sum + c * [0.2126, 0.7152, 0.0722][i], 0.05);
-	if (all('.lane').length !== 3 || all('.events li').length !== 7) out.push('lanes or events are missing');
-	if (document.documentElement.scrollWidth > innerWidth) out.push('the page is wider than the screen');
-	for (const e of all('h1, .lane, .label, .events li')) {
-		if (box(e).bottom > innerHeight || box(e).right > innerWidth) out.push('not on the first screen: ' + e.textContent);
-	}
-	const marks = all('.track .pin, .label');
-	for (const [i, a] of marks.entries()) {
-		for (const b of marks.slice(0, i)) if (overlap(box(a), box(b))) out.push(a.textContent + ' covers ' + b.textContent);
-		const style = getComputedStyle(a), ratio = light(style.color) / light(style.backgroundColor);
-		if (Math.max(ratio, 1 / ratio) < 4.5) out.push('too little contrast: ' + a.textContent);
-	}
-	const order = all('.track .pin').sort((a, b) => box(a).left - box(b).left).map(e => e.textContent).join('');
-	if (order !== '1234567') out.push('from left to right, the events are ' + order);
-	for (const a of all('.story a')) if (!document.querySelector(a.hash + ' pre')) out.push('no evidence at ' + a.hash);
-	return out;
-})()`
-
 // BenchmarkStory compares the time for the story and the incidents with that for the rest of a page.
 // The run has a million operations, and 30,000 lines in its logs. Reading the history is not counted.
 func BenchmarkStory(b *testing.B) {
@@ -229,7 +154,7 @@ func BenchmarkStory(b *testing.B) {
 			lines[ms] = "1 became " + []string{"leader", "follower"}[ms/500%2] + " at term 2"
 		}
 	}
-	s := withLogs(b, synthFolder(b, 1_000_000, staleRead), map[string]map[int]string{"n1": lines, "n2": lines, "n3": lines})
+	s := withLogs(b, synthetic.Folder(b, 1_000_000, synthetic.StaleRead), map[string]map[int]string{"n1": lines, "n2": lines, "n3": lines})
 	var ratios []float64
 	for range rounds {
 		began := time.Now()

@@ -12,9 +12,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/base/phrase/phrasetest"
 	"github.com/faultline-dev/faultline/internal/tests/junittest"
+	"github.com/faultline-dev/faultline/internal/tests/synthetic"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -45,30 +45,12 @@ func golden(t *testing.T, name string, got []byte) {
 	}
 }
 
-// situations are the kinds of outcome that every text report must distinguish.
-func situations() map[string]func(*synth, *rundir.Results) {
-	return map[string]func(*synth, *rundir.Results){
-		"stale-read":        staleRead,
-		"valid":             nil,
-		"lost-write":        lostWrite,
-		"double-hold":       doubleHold,
-		"naive-lock":        naiveLock,
-		"expired-read":      expiredRead,
-		"causal-violation":  causalViolation,
-		"did-not-bite":      didNotBite,
-		"nothing-succeeded": nothingSucceeded,
-		"not-tested": func(_ *synth, r *rundir.Results) {
-			r.Verdict, r.Error = checker.Unknown, "node n2 did not answer within 30 s; see nodes/n2/raft.log"
-		},
-	}
-}
-
 func TestTextReports(t *testing.T) {
 	t.Parallel()
-	for name, shape := range situations() {
+	for name, shape := range synthetic.Situations() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := synthFolder(t, 400, shape)
+			f := synthetic.Folder(t, 400, shape)
 			r, err := f.Results()
 			if err != nil {
 				t.Fatal(err)
@@ -115,8 +97,8 @@ func TestShort(t *testing.T) {
 func TestTextFitsTheTerminal(t *testing.T) {
 	t.Parallel()
 	for _, width := range []int{60, 80, 100} {
-		for _, shape := range []func(*synth, *rundir.Results){staleRead, doubleHold} {
-			s, err := Read(synthFolder(t, 400, shape))
+		for _, shape := range []func(*synthetic.Run, *rundir.Results){synthetic.StaleRead, synthetic.DoubleHold} {
+			s, err := Read(synthetic.Folder(t, 400, shape))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -136,7 +118,7 @@ func TestTextFitsTheTerminal(t *testing.T) {
 
 func TestBriefTextOfAValidRun(t *testing.T) {
 	t.Parallel()
-	s, err := Read(synthFolder(t, 400, nil))
+	s, err := Read(synthetic.Folder(t, 400, nil))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,45 +10,9 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/checker/porcupine/crosscheck"
+	"github.com/faultline-dev/faultline/internal/tests/synthetic"
 	"github.com/faultline-dev/faultline/reports/rundir"
-	"github.com/faultline-dev/faultline/reports/verdict"
 )
-
-// threeWorkloads writes a run in which the workload "calm" is valid, and "lossy" and "stale" are not linearizable.
-func threeWorkloads(t *testing.T) *rundir.Folder {
-	t.Helper()
-	run := &rundir.Folder{Path: t.TempDir()}
-	whole := rundir.Results{System: "raft", Workload: "calm,lossy,stale", Verdict: checker.Invalid, Concurrency: 10}
-	var sum rundir.SecondOpinion
-	shapes := map[string]func(*synth, *rundir.Results){"lossy": lostWrite, "stale": staleRead}
-	for name := range strings.SplitSeq(whole.Workload, ",") {
-		f := synthFolder(t, 200, shapes[name])
-		s, err := Read(f)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r := s.Results
-		found := crosscheck.Findings{Verdict: func(string) checker.Verdict { return checker.Unknown }}
-		for _, a := range r.Anomalies {
-			found.Anomalies = append(found.Anomalies, a.Anomaly)
-		}
-		s.Test.Model, r.Workload = "cas-register", name
-		r.Porcupine = &rundir.SecondOpinion{Answer: rundir.SubjectOf(*s.Test, r, s.History).Ask(t.Context(), found)}
-		err = errors.Join(f.WriteTest(*s.Test), f.WriteResults(r))
-		if err := errors.Join(err, os.CopyFS(filepath.Join(run.Path, rundir.WorkloadDir(name)), os.DirFS(f.Path))); err != nil {
-			t.Fatal(err)
-		}
-		whole.Workloads = append(whole.Workloads, rundir.WorkloadResult{Workload: name, Verdict: r.Verdict, Ops: r.Ops.Count, Totals: r.Totals})
-		whole.Anomalies, whole.Faults = append(whole.Anomalies, verdict.Examples(r)...), r.Faults
-		sum = sum.Plus(*r.Porcupine)
-	}
-	whole.Porcupine, whole.Options = &sum, map[string]string{"calm:ttl": "1s"}
-	if err := errors.Join(run.WriteTest(rundir.Test{System: "raft", Workload: whole.Workload}), run.WriteResults(whole)); err != nil {
-		t.Fatal(err)
-	}
-	return run
-}
 
 // outputsOf returns all reports of a run by their names.
 func outputsOf(t *testing.T, f *rundir.Folder) map[string]string {
@@ -70,7 +34,7 @@ func outputsOf(t *testing.T, f *rundir.Folder) map[string]string {
 
 func TestEachOutputShowsAllWorkloads(t *testing.T) {
 	t.Parallel()
-	f := threeWorkloads(t)
+	f := synthetic.ThreeWorkloads(t)
 	whole, err := f.Results()
 	if err != nil {
 		t.Fatal(err)
@@ -97,7 +61,7 @@ func TestEachOutputShowsAllWorkloads(t *testing.T) {
 func TestAPageLinksOnlyToItself(t *testing.T) {
 	t.Parallel()
 	link, event := regexp.MustCompile(` href="([^"]*)"`), regexp.MustCompile(`^#([a-z]+-)?op-\d+$`)
-	for name, f := range map[string]*rundir.Folder{"one": synthFolder(t, 200, staleRead), "three": threeWorkloads(t)} {
+	for name, f := range map[string]*rundir.Folder{"one": synthetic.Folder(t, 200, synthetic.StaleRead), "three": synthetic.ThreeWorkloads(t)} {
 		page := outputsOf(t, f)[rundir.IndexFile]
 		for _, m := range link.FindAllStringSubmatch(page, -1) {
 			id, isAnchor := strings.CutPrefix(m[1], "#")
@@ -111,7 +75,7 @@ func TestAPageLinksOnlyToItself(t *testing.T) {
 
 func TestAWorkloadWithoutItsFolderKeepsItsAnomalies(t *testing.T) {
 	t.Parallel()
-	f := threeWorkloads(t)
+	f := synthetic.ThreeWorkloads(t)
 	if err := os.RemoveAll(filepath.Join(f.Path, rundir.WorkloadDir("stale"))); err != nil {
 		t.Fatal(err)
 	}

@@ -11,8 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cockroachdb/datadriven"
-
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/uses"
 	"github.com/faultline-dev/faultline/history"
@@ -35,25 +33,22 @@ import (
 // prefix of a valid history must be valid too.
 func Run(t *testing.T, dir string, checkers func(command string) checker.Checker) {
 	t.Helper()
-	datadriven.Walk(t, dir, func(t *testing.T, path string) {
+	eachCase(t, dir, func(t *testing.T, command, input string) string {
 		t.Helper()
-		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-			t.Helper()
-			h, err := Parse(d.Input)
-			if err != nil {
-				return "error: " + err.Error() + "\n"
-			}
-			c := checkers(d.Cmd)
-			if c == nil {
-				d.Fatalf(t, "unknown command %q", d.Cmd)
-			}
-			r := c.Check(context.Background(), h)
-			metamorphic(t, c, h, r)
-			for _, a := range r.Anomalies {
-				phrasetest.Check(t, a.Explain)
-			}
-			return Format(h, r)
-		})
+		h, err := Parse(input)
+		if err != nil {
+			return "error: " + err.Error() + "\n"
+		}
+		c := checkers(command)
+		if c == nil {
+			t.Fatalf("unknown command %q", command)
+		}
+		r := c.Check(context.Background(), h)
+		metamorphic(t, c, h, r)
+		for _, a := range r.Anomalies {
+			phrasetest.Check(t, a.Explain)
+		}
+		return Format(h, r)
 	})
 }
 

@@ -11,11 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/goroutines"
 )
 
 // behaviour is the variable that makes the test binary a client program.
@@ -26,7 +25,7 @@ func TestMain(m *testing.M) {
 		clientProgram(how)
 		return
 	}
-	goleak.VerifyTestMain(m)
+	goroutines.MustEnd(m)
 }
 
 // clientProgram answers all operations, but misbehaves at the second one.

@@ -4,13 +4,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/internal/apitest"
-	"github.com/faultline-dev/faultline/internal/tests/dockertest"
 	"github.com/faultline-dev/faultline/workloads/api/dataapi"
 )
 
@@ -72,20 +69,5 @@ func TestAPICountsResults(t *testing.T) {
 	wrote := s.inspect(putAndRead(0), &pb.TxnResponse{Succeeded: true, Responses: []*pb.ResponseOp{one}})
 	if !wrote || s.answer.Surplus != -1 {
 		t.Errorf("wrote %v, %+v", wrote, s.answer)
-	}
-}
-
-func TestIntegrationAPI(t *testing.T) {
-	c, opts := dockertest.Up(t, System(), 1, nil, "")
-	s, err := Open(t.Context(), clients.Target{Node: c.Nodes()[0], Cluster: c, Options: opts, Timeout: time.Minute})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = s.Close() }()
-	aspects := apitest.Server(t, s, 20)
-	for _, want := range []string{"value", "mod revision", "granted TTL", "roles", "permissions"} {
-		if !aspects[want] {
-			t.Errorf("no dump had the aspect %q", want)
-		}
 	}
 }

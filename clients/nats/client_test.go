@@ -12,6 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/clients/internal/framing"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/tests/clienttest"
+	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformance"
 )
 
 func kit() clienttest.Kit {
@@ -20,7 +21,7 @@ func kit() clienttest.Kit {
 
 func TestOpen(t *testing.T) { clienttest.Open(t, kit()) }
 
-func TestIntegrationConformance(t *testing.T) { clienttest.Run(t, kit()) }
+func TestIntegrationConformance(t *testing.T) { conformance.Run(t, kit()) }
 
 // delay is long, because a poll must end within twice this time on a busy machine.
 const delay = 3 * time.Second

@@ -5,6 +5,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients/raft"
 	"github.com/faultline-dev/faultline/internal/tests/clienttest"
+	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformance"
 )
 
 func kit() clienttest.Kit {
@@ -13,4 +14,4 @@ func kit() clienttest.Kit {
 
 func TestOpen(t *testing.T) { clienttest.Open(t, kit()) }
 
-func TestIntegrationConformance(t *testing.T) { clienttest.Run(t, kit()) }
+func TestIntegrationConformance(t *testing.T) { conformance.Run(t, kit()) }

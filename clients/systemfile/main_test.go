@@ -3,7 +3,7 @@ package systemfile
 import (
 	"testing"
 
-	"go.uber.org/goleak"
+	"github.com/faultline-dev/faultline/internal/tests/goroutines"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goroutines.MustEnd(m) }

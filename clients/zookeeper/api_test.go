@@ -7,10 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/internal/apitest"
 	"github.com/faultline-dev/faultline/internal/tests/clienttest"
-	"github.com/faultline-dev/faultline/internal/tests/dockertest"
 	"github.com/faultline-dev/faultline/workloads/api/dataapi"
 )
 
@@ -56,17 +54,5 @@ func TestAPICountsReplies(t *testing.T) {
 		if err := c.sendSession(t.Context(), "/s", calls, &answer); err != nil || answer.Surplus != replies-1 {
 			t.Errorf("%d replies: %+v, %v", replies, answer, err)
 		}
-	}
-}
-
-func TestIntegrationAPI(t *testing.T) {
-	c, opts := dockertest.Up(t, System(), 1, nil, "")
-	s, err := Open(t.Context(), clients.Target{Node: c.Nodes()[0], Cluster: c, Options: opts, Timeout: time.Minute})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = s.Close() }()
-	if aspects := apitest.Server(t, s, 10); !aspects["ACL"] || !aspects["pZxid"] {
-		t.Errorf("the dumps had only %v", aspects)
 	}
 }

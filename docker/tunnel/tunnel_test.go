@@ -10,12 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"github.com/faultline-dev/faultline/docker/pods/agent"
+	"github.com/faultline-dev/faultline/internal/tests/goroutines"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goroutines.MustEnd(m) }
 
 // open returns a tunnel, and the connection of its far end.
 func open(t *testing.T) (*Tunnel, net.Conn) {

@@ -8,11 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/env/local"
+	"github.com/faultline-dev/faultline/internal/tests/goroutines"
 	"github.com/faultline-dev/faultline/internal/tests/localtest"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/nemesis/all"
@@ -20,7 +19,7 @@ import (
 
 func TestMain(m *testing.M) {
 	localtest.Main()
-	goleak.VerifyTestMain(m)
+	goroutines.MustEnd(m)
 }
 
 // lab is a real cluster with measurements that do not depend on the nemesis.

@@ -10,9 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"github.com/faultline-dev/faultline/internal/base/subprocess"
+	"github.com/faultline-dev/faultline/internal/tests/goroutines"
 	"github.com/faultline-dev/faultline/internal/tests/localtest"
 )
 
@@ -25,7 +24,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv("LOCAL_TEST_PROGRAM") != "" {
 		programHarness()
 	}
-	goleak.VerifyTestMain(m)
+	goroutines.MustEnd(m)
 }
 
 // helperHarness starts a cluster, prints the pids and waits to be killed.

@@ -9,11 +9,11 @@ import (
 	"github.com/faultline-dev/faultline/checker/cause/guarantee"
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/internal/explain/findings"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
+	"github.com/faultline-dev/faultline/internal/tests/recorded"
 	faults "github.com/faultline-dev/faultline/nemesis/all"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -33,7 +33,7 @@ func TestTheSettingsOfTheServersDecideHowTheyLoseData(t *testing.T) {
 		{options.Values{"appendonly": "no"}, serversForget, "kill:all", false},
 	} {
 		s, _ := lockSearch()
-		s.servers.Risks = job.Risks(redis.System(), "8.8.0", c.settings, "")
+		s.servers.Risks = job.Risks(recorded.Redis(), "8.8.0", c.settings, "")
 		loss, ok := s.lossCase(s.attempts)
 		if !ok || loss.situation(s.program) != c.row || !strings.Contains(loss.plan(), c.fault) {
 			t.Errorf("%v: tries %s", c.settings, loss.plan())
@@ -71,7 +71,7 @@ func TestARandomRunUsesTheRowOfServersThatLoseData(t *testing.T) {
 
 func TestALossIsNotTriedAgainOnServersThatMayBeDead(t *testing.T) {
 	s, singles := lockSearch()
-	s.servers.Risks = job.Risks(redis.System(), "8.8.0", options.Values{"fsync": "everysec"}, "")
+	s.servers.Risks = job.Risks(recorded.Redis(), "8.8.0", options.Values{"fsync": "everysec"}, "")
 	a := singles[0]
 	for outcome, want := range map[verdict.Outcome]bool{verdict.Passed: true, verdict.Violated: false, verdict.Undecided: false} {
 		a.result.Case.Outcome = outcome
@@ -83,7 +83,7 @@ func TestALossIsNotTriedAgainOnServersThatMayBeDead(t *testing.T) {
 
 func TestAPowerCutSparesTheFilesOfTheFirstStart(t *testing.T) {
 	parts := spec.Parts{
-		Systems: []clients.System{redis.System()}, Workloads: []workloads.Workload{lock.Workload()}, Faults: faults.All(),
+		Systems: []clients.System{recorded.Redis()}, Workloads: []workloads.Workload{lock.Workload()}, Faults: faults.All(),
 		Environments: []clients.Environment{{Name: "docker", Images: true, Runs: func(clients.System) error { return nil }}},
 	}
 	j, err := job.Resolve(parts, spec.Test{System: "redis", Workload: "lock", Client: "lock", Nemesis: "none"})

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/checker/cause"
-	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/history/replication"
 	"github.com/faultline-dev/faultline/internal/run/job"
+	"github.com/faultline-dev/faultline/internal/tests/recorded"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads"
@@ -23,7 +23,7 @@ const evidenceFormat = 8
 func withSettings(t *testing.T, settings options.Values, nodes []string, text string) Evidence {
 	t.Helper()
 	e := evidenceOf(t, text)
-	e.Test.Format, e.Test.About.Risks = evidenceFormat, job.Risks(redis.System(), "", settings, "")
+	e.Test.Format, e.Test.About.Risks = evidenceFormat, job.Risks(recorded.Redis(), "", settings, "")
 	for i := range e.Test.About.Risks {
 		e.Test.About.Risks[i].Bound.Nodes = nodes
 	}

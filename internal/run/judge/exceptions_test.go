@@ -14,10 +14,10 @@ import (
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/checker/health/logs"
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/judge/paths"
 	"github.com/faultline-dev/faultline/internal/run/spec"
+	"github.com/faultline-dev/faultline/internal/tests/recorded"
 	"github.com/faultline-dev/faultline/internal/tests/timeline"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads"
@@ -48,7 +48,7 @@ func evidenceOf(t *testing.T, text string) Evidence {
 // ofRedis returns a run of Redis with settings such as "mode=sentinel wait=1".
 func ofRedis(t *testing.T, settings, text string) Evidence {
 	t.Helper()
-	e, system := evidenceOf(t, text), redis.System()
+	e, system := evidenceOf(t, text), recorded.Redis()
 	e.Test.System, e.Test.Options = system.Name, map[string]string{}
 	for setting := range strings.FieldsSeq(settings) {
 		name, value, _ := strings.Cut(setting, "=")

@@ -19,8 +19,8 @@ import (
 	"github.com/faultline-dev/faultline/checker/failover/safeguards"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/raft"
-	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/tests/recorded"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads/cache"
 	"github.com/faultline-dev/faultline/workloads/register"
@@ -76,7 +76,7 @@ func TestARunOfFormat5GetsItsBoundsAndSafeguards(t *testing.T) {
 		e := ofRedis(t, "mode=sentinel wait=1", cutOff+text)
 		e.Test = inFormat5(e.Test)
 		f, limits := stored(t, e, ""), rundir.CheckBudget{}
-		res, _, err := CheckFolder(t.Context(), register.Workload(), f, limits, "promised", redis.System())
+		res, _, err := CheckFolder(t.Context(), register.Workload(), f, limits, "promised", recorded.Redis())
 		got := strings.Join(slices.Collect(maps.Keys(res.Count())), " ")
 		if err != nil || got != want || (classes(res) == "bug") != (want != "") {
 			t.Errorf("%s: got %v, %v", text, res.Classes, err)
@@ -90,7 +90,7 @@ func TestRewordingARiskKeepsItsBoundInOldRuns(t *testing.T) {
 	for i := range old.About.Risks {
 		old.About.Risks[i].Text = "An earlier wording."
 	}
-	for i, got := range withBounds(old, []clients.System{redis.System()}).About.Risks {
+	for i, got := range withBounds(old, []clients.System{recorded.Redis()}).About.Risks {
 		if want := present.About.Risks[i]; !reflect.DeepEqual(got.Bound, want.Bound) {
 			t.Errorf("%s: got the bound %+v, want %+v", want.Text, got.Bound, want.Bound)
 		}
@@ -113,7 +113,7 @@ func TestWhichOldRunsGetBounds(t *testing.T) {
 	} {
 		old := inFormat5(present)
 		c.change(&old)
-		got := withBounds(old, []clients.System{redis.System()}).About
+		got := withBounds(old, []clients.System{recorded.Redis()}).About
 		if reflect.DeepEqual(got.Risks, present.About.Risks) != c.bounds || (got.Safeguards != nil) != c.guards {
 			t.Errorf("%s: got %+v", name, got)
 		}
@@ -152,7 +152,7 @@ func TestTheOldestRunsGetTheirRequirements(t *testing.T) {
 }
 
 func TestTheOldestRunsGetTheirPromise(t *testing.T) {
-	systems := []clients.System{{Name: "bare"}, redis.System()}
+	systems := []clients.System{{Name: "bare"}, recorded.Redis()}
 	for _, c := range []struct {
 		system, option string
 		known          bool
@@ -182,7 +182,7 @@ func TestAtThePromisedLevel(t *testing.T) {
 		{rundir.Test{System: "redis", SystemFile: "redis.yaml"}, ""},
 		{rundir.Test{System: "other"}, ""},
 	} {
-		got, err := atLevel(withDocumented(c.test, []clients.System{redis.System()}), "promised")
+		got, err := atLevel(withDocumented(c.test, []clients.System{recorded.Redis()}), "promised")
 		if got.Promise.Checked.Model != c.want || (err != nil) != (c.want == "") {
 			t.Errorf("got %v, %v; want %q", got.Promise.Checked, err, c.want)
 		}
@@ -231,7 +231,7 @@ func TestTheOldestRunOfACacheNeedsItsSystem(t *testing.T) {
 	e := evidenceOf(t, "1 n1 get k null")
 	e.Test = rundir.Test{Format: 1, System: "redis", Model: "cache"}
 	f := stored(t, e, "")
-	for _, systems := range [][]clients.System{nil, {redis.System()}} {
+	for _, systems := range [][]clients.System{nil, {recorded.Redis()}} {
 		_, _, err := CheckFolder(t.Context(), cache.Workload(), f, rundir.CheckBudget{}, "", systems...)
 		if (err != nil) != (systems == nil) {
 			t.Errorf("with %d systems: got %v", len(systems), err)

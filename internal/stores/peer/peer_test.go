@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
+	"github.com/faultline-dev/faultline/internal/tests/goroutines"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goroutines.MustEnd(m) }
 
 func listen(t *testing.T, addr string) net.Listener {
 	t.Helper()

@@ -10,7 +10,8 @@ import (
 )
 
 // log is the interface of clients with append-only logs.
-type log interface {
+// LogClient has the methods that Log tests.
+type LogClient interface {
 	Send(ctx context.Context, key string, value int64) (history.Reply, error)
 	Assign(ctx context.Context, keys []string) error
 	Poll(ctx context.Context) (history.Reply, error)
@@ -20,7 +21,7 @@ type log interface {
 // Log tests the logs of a system, without faults. open returns a new session with any node.
 func Log(t *testing.T, open func() (clients.Client, error)) {
 	t.Helper()
-	producer, consumer := opened(t, open).(log), opened(t, open).(log)
+	producer, consumer := opened(t, open).(LogClient), opened(t, open).(LogClient)
 	offsets, last := map[int64]int64{}, map[string]int64{}
 	send := func(key string, value int64) {
 		t.Helper()
@@ -42,7 +43,7 @@ func Log(t *testing.T, open func() (clients.Client, error)) {
 		t.Helper()
 		got := map[string][]int64{}
 		for {
-			lag, err := retry(func() (history.Reply, error) { return consumer.Lag(t.Context()) })
+			lag, err := Retry(func() (history.Reply, error) { return consumer.Lag(t.Context()) })
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -53,7 +54,7 @@ func Log(t *testing.T, open func() (clients.Client, error)) {
 			if left == 0 {
 				break
 			}
-			r, err := retry(func() (history.Reply, error) { return consumer.Poll(t.Context()) })
+			r, err := Retry(func() (history.Reply, error) { return consumer.Poll(t.Context()) })
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -53,7 +53,7 @@ func Isolation(t *testing.T, open func(options ...string) clients.Client, tests 
 
 // swapper is a register with compare-and-set.
 type swapper interface {
-	register
+	RegisterClient
 	CAS(ctx context.Context, key string, prev, next any) (history.Reply, error)
 }
 

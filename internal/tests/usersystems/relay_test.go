@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"go.uber.org/goleak"
+	"github.com/faultline-dev/faultline/internal/tests/goroutines"
 )
 
 // relayBug is the variable that makes the test binary a client program.
@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, serveToy(habits))
 		os.Exit(1)
 	}
-	goleak.VerifyTestMain(m)
+	goroutines.MustEnd(m)
 }
 
 // relay is a client program that leaves all answers to its node, which gets the same lines. It has the

@@ -40,7 +40,7 @@ budget: build ## run 50 checks of pathologically hard histories, and report thei
 	FAULTLINE_LONG=1 FAULTLINE_BIN=$(CURDIR)/bin/faultline $(TEST) -run 'TestIntegrationBudget$$' -v -count=1 -timeout 30m ./cmd/faultline
 
 pages: ## measure how fast reports with 1,000, 100,000 and 1,000,000 operations respond in Chromium
-	FAULTLINE_REQUIRE_CHROMIUM=1 $(TEST) -run TestPageStaysFluent -v -count=1 ./reports
+	FAULTLINE_REQUIRE_CHROMIUM=1 $(TEST) -run TestPageStaysFluent -v -count=1 ./reports/tests
 
 BASE ?= 5c06ade
 sim-speed: build ## compare the simulator's seeds per second with those of the commit BASE (8 minutes); ARGS are flags of `faultline run`

@@ -1,0 +1,18 @@
+package zookeeper_test
+
+import (
+	"testing"
+
+	"github.com/faultline-dev/faultline/clients/zookeeper"
+	"github.com/faultline-dev/faultline/internal/tests/clienttest"
+)
+
+func kit() clienttest.Kit {
+	return clienttest.Kit{
+		System: zookeeper.System(),
+		// The tests verify writes by reading from a different server.
+		Options: map[string]string{"reads": "sync"},
+	}
+}
+
+func TestOpen(t *testing.T) { clienttest.Open(t, kit()) }

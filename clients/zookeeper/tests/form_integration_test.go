@@ -1,0 +1,17 @@
+//go:build !short
+
+package tests_test
+
+import (
+	"testing"
+
+	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/clients/zookeeper"
+	"github.com/faultline-dev/faultline/internal/tests/clienttest"
+	"github.com/faultline-dev/faultline/internal/tests/dockertest"
+)
+
+func TestIntegrationForms(t *testing.T) {
+	c, opts := dockertest.Up(t, zookeeper.System(), 1, nil, "")
+	clienttest.Forms(t, zookeeper.System(), clients.Target{Node: c.Nodes()[0], Cluster: c, Options: opts})
+}
