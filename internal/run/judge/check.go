@@ -72,7 +72,7 @@ func (e Evidence) missingLogs() []string {
 //
 // If a checker panics, its result is unknown, and the other checkers still run.
 func Check(ctx context.Context, w workloads.Workload, e Evidence) (rundir.Results, error) {
-	return checkWithDetails(ctx, w, e.withNames().withExceptionsInTime(ctx), details{})
+	return checkWithDetails(ctx, w, e.withNames().withClockSkew(ctx, w).withExceptionsInTime(ctx), details{})
 }
 
 // withNames returns evidence in whose explanations the checkers call the clients as all reports do.
@@ -190,7 +190,7 @@ func classified(w workloads.Workload, e Evidence) classify.Run {
 // FirstAnomaly runs only the workload's checkers, without the coverage rules. It returns the name of the first
 // anomaly that makes the history invalid, or "".
 func FirstAnomaly(ctx context.Context, w workloads.Workload, e Evidence) string {
-	for _, c := range e.withExceptions().checkers(w) {
+	for _, c := range e.withClockSkew(ctx, w).withExceptions().checkers(w) {
 		r := check(ctx, c, e.History, e.Test.Check.Timeout)
 		if r.Verdict == checker.Invalid && r.Anomalies != nil {
 			return r.Anomalies[0].Name
@@ -283,7 +283,7 @@ func CheckFolder(ctx context.Context, w workloads.Workload, f *rundir.Folder, li
 		return describe(t), h, err
 	}
 	found := details{}
-	e = e.withNames().withExceptionsInTime(ctx)
+	e = e.withNames().withClockSkew(ctx, w).withExceptionsInTime(ctx)
 	res, err := checkWithDetails(ctx, w, e, found)
 	res.Paths = slices.Concat(counts, programPaths(t, h), t.Assertions)
 	res.Elections = elections

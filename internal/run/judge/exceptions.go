@@ -11,10 +11,12 @@ import (
 	"github.com/faultline-dev/faultline/checker/excuses"
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/checker/rollback"
+	"github.com/faultline-dev/faultline/checker/rollback/revised"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/replication"
 	"github.com/faultline-dev/faultline/internal/run/judge/paths"
 	"github.com/faultline-dev/faultline/reports/rundir"
+	"github.com/faultline-dev/faultline/workloads"
 )
 
 // This file finds out what the exceptions to a promise allow in one run.
@@ -76,13 +78,6 @@ func (e Evidence) withExceptions() Evidence {
 	}
 	e.Test.About.Risks = risks
 	promise := e.Test.Promise
-	if promise.Documented.Model == consistency.Linearizable && e.brokeClocks() { // reads may then be as stale as local ones
-		isPromised := promise.Checked == promise.Documented
-		promise.Documented.Model, promise.Documented.Durable = consistency.Eventual, true
-		if isPromised {
-			promise.Checked = promise.Documented
-		}
-	}
 	for _, g := range []*checker.Guarantee{&promise.Checked, &promise.Documented} {
 		if len(e.allowedBy(*g)) == 0 {
 			g.Until = ""
@@ -92,11 +87,41 @@ func (e Evidence) withExceptions() Evidence {
 	return e
 }
 
-// brokeClocks reports whether the system's reads rely on the clocks, and a fault has skewed a clock.
-func (e Evidence) brokeClocks() bool {
+// withClockSkew weakens the promise of a system whose reads rely on the clocks, if a fault has skewed a clock. Reads may
+// then be as stale as local ones. If the run has broken the promise before that fault, the promise stays as it is.
+func (e Evidence) withClockSkew(ctx context.Context, w workloads.Workload) Evidence {
+	promise := &e.Test.Promise
 	reliesOnClocks := func(r rundir.Risk) bool { return slices.Contains(r.Needs, cause.ClockSkew) }
-	skewed := func(s faults.Span) bool { return s.Skews() && excuses.CanExplain(s, 0, history.Forever) }
-	return slices.ContainsFunc(e.Test.About.Risks, reliesOnClocks) && slices.ContainsFunc(faults.Spans(e.History), skewed)
+	if promise.Documented.Model != consistency.Linearizable || !slices.ContainsFunc(e.Test.About.Risks, reliesOnClocks) {
+		return e
+	}
+	firstSkew := history.Forever
+	for _, s := range faults.Spans(e.History) {
+		if s.Skews() && excuses.CanExplain(s, 0, history.Forever) {
+			firstSkew = min(firstSkew, s.Start)
+		}
+	}
+	if firstSkew == history.Forever {
+		return e
+	}
+	before, err := revised.History(e.History, e.Test.Concurrency, firstSkew, func(int) revised.Outcome { return revised.Same })
+	if err != nil {
+		return e
+	}
+	r := check(ctx, e.checkersAt(w, promise.Documented)[0], before, e.Test.Check.Timeout)
+	if r.Verdict == checker.Invalid {
+		return e
+	}
+	// The checkers of other workloads also have no verdict if a part of a run has tested too little.
+	if r.TimedOut || r.Verdict == checker.Unknown && w.Data == consistency.Register && before.Len() > 0 {
+		e.unbounded = "the operations before the first clock fault could not all be checked: " + r.Reason
+	}
+	isPromised := promise.Checked == promise.Documented
+	promise.Documented.Model, promise.Documented.Durable = consistency.Eventual, true
+	if isPromised {
+		promise.Checked = promise.Documented
+	}
+	return e
 }
 
 // boundsTooSlow is why a run cannot be valid if withExceptionsInTime has given up.
