@@ -75,7 +75,7 @@ func TestIntegrationHuntOperations(t *testing.T) {
 	for _, want := range []string{
 		"redeem: race condition", "3 of 3", "DEL k  [the request is held]", "A, then B", "this request: DEL k",
 		`Limits: faultline.Hunting{Only: "redeem,redeem"}`, "  return true, db.Del(ctx, c.Key).Err()",
-		"repeat: FAULTLINE_SEED=0 go test -count=1 -run '^TestIntegrationHuntOperations$' github.com/faultline-dev/faultline/faultlinetc\n",
+		"repeat: FAULTLINE_SEED=0 go test -count=1 -run '^TestIntegrationHuntOperations$' github.com/faultline-dev/faultline/faultlinetc/tests\n",
 	} {
 		if !strings.Contains(log.text, want) {
 			t.Errorf("the failure lacks %q:%s", want, log.text)
