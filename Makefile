@@ -346,6 +346,7 @@ exhaustive: ## compare the checkers with brute force on all small histories (1 h
 
 agree: ## compare the checkers with Porcupine and the isolation-level definitions on 200,000 random histories (30 minutes)
 	FAULTLINE_HISTORIES=200000 $(TEST) -run "TestAgreeWithPorcupine$$" -v -count=1 -timeout 1h ./checker/linear
+	FAULTLINE_HISTORIES=200000 $(TEST) -run OnManyHistories -v -count=1 -timeout 1h ./checker/porcupine/orders
 	FAULTLINE_HISTORIES=200000 $(TEST) -run TestRandom -v -count=1 -timeout 1h ./checker/txn
 	GOGC=800 $(TEST) -run 'TestBlind|TestIgnoreRandom|TestExactLevelsBetween' -v -count=1 -timeout 1h ./checker/txn
 

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/anishathalye/porcupine"
 
@@ -19,35 +20,43 @@ import (
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
+// A TimeLimit is how long [Linearizable] or [CheckOperations] may search before the test fails as inconclusive, such as
+// TimeLimit(5 * time.Minute). The default is one minute. As in Porcupine, 0 means no limit.
+type TimeLimit time.Duration
+
 // Linearizable fails the test unless the recorded operations are linearizable. The model gets the values
 // that were passed to Invoke and Return as its input and output, so do not change them afterwards.
 //
 // The model never sees an operation with a [history.Definite] error, or one named "read" or "get" with any
 // error. Other operations with an error may take effect at any later time, or never. Their output is the
 // value passed to Return; nil stands for the zero value.
-func Linearizable(tb testing.TB, rec *history.Recorder, model porcupine.Model) {
+func Linearizable(tb testing.TB, rec *history.Recorder, model porcupine.Model, limit ...TimeLimit) {
 	tb.Helper()
 	recording, err := ownmodel.OfRecorder(model, rec)
-	checkRecording(tb, recording, err)
+	checkRecording(tb, recording, err, limit)
 }
 
 // CheckOperations is porcupine.CheckOperations with faultline's search and report. It fails the test unless the
 // operations are linearizable. The report takes their times for nanoseconds.
-func CheckOperations(tb testing.TB, model porcupine.Model, operations []porcupine.Operation) {
+func CheckOperations(tb testing.TB, model porcupine.Model, operations []porcupine.Operation, limit ...TimeLimit) {
 	tb.Helper()
 	recording, err := ownmodel.OfOperations(model, operations)
-	checkRecording(tb, recording, err)
+	checkRecording(tb, recording, err, limit)
 }
 
 // checkRecording passes or fails the test. `unfit` says why the recording cannot be checked.
-func checkRecording(tb testing.TB, recording ownmodel.Recording, unfit error) {
+func checkRecording(tb testing.TB, recording ownmodel.Recording, unfit error, limits []TimeLimit) {
 	tb.Helper()
 	if unfit != nil {
 		tb.Errorf("inconclusive: %v", unfit)
 		return
 	}
 	recording.Faults = testfaults.Of(tb)
-	checked := recording.Check(context.Background()) // that of the test has ended if this is a Cleanup
+	limit := time.Minute
+	for _, given := range limits {
+		limit = time.Duration(given)
+	}
+	checked := recording.Check(context.Background(), limit) // that of the test has ended if this is a Cleanup
 	if checked.Verdict() != checker.Valid {
 		lines, page := writeReport(tb, checked)
 		tb.Errorf("%s\nRepeat: %s\n%s", strings.Join(lines, "\n"), gotest.Command(tb), page)

@@ -214,7 +214,6 @@ func TestUnfitOperationsAndModelsAreInconclusive(t *testing.T) {
 		{dropping, ops, "Partition has left none of the 20 operations"},
 		{counters, ops, "panics in Partition"},
 		{porcupine.Model{}, ops, "needs the functions Init and Step"},
-		{counters, nil, "has no operations"},
 		{counters, []porcupine.Operation{{Call: 5}}, "operation 0 has the Return 0, which is before its Call 5"},
 	} {
 		got := failureOf(t, func(tb testing.TB) { tb.Helper(); faultlinetest.CheckOperations(tb, test.model, test.ops) })
@@ -240,6 +239,68 @@ func TestAModelThatHangsEndsAtTheTimeLimit(t *testing.T) {
 			t.Errorf("got %q", got)
 		}
 	})
+}
+
+func TestAnEmptyHistoryIsLinearizable(t *testing.T) {
+	if got := failureOf(t, func(tb testing.TB) { tb.Helper(); faultlinetest.CheckOperations(tb, counters, nil) }); got != "" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAnUndecidedHistorySaysWhereItIsStuckAndWhatHelps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		slow := porcupine.Model{Init: counters.Init, Step: func(sum, in, out any) (bool, any) {
+			time.Sleep(time.Millisecond)
+			return out != "wrong", sum.(int) + in.(int)
+		}}
+		ops := []porcupine.Operation{{ClientId: 7, Input: 0, Output: "wrong", Call: 100, Return: 101}}
+		for i := range int64(20) {
+			ops = append(ops,
+				porcupine.Operation{Input: 1 << i, Return: math.MaxInt64},
+				porcupine.Operation{Input: 0, Call: 2*i + 1, Return: 2*i + 2})
+		}
+		began := time.Now()
+		got := failureOf(t, func(tb testing.TB) {
+			tb.Helper()
+			faultlinetest.CheckOperations(tb, slow, ops, faultlinetest.TimeLimit(3*time.Second))
+		})
+		want := `(?s)^inconclusive: .*stuck at 0 → wrong of client 7, after 20 operations and with 20 timeouts open.*fewer clients.*TimeLimit`
+		if took := time.Since(began); !regexp.MustCompile(want).MatchString(got) || took > 4*time.Second {
+			t.Errorf("after %v, got %q", took, got)
+		}
+	})
+}
+
+// Each of 2^40 sets of timeouts gives the nondeterministic counter another set of states, but there are only 120 sums.
+func TestALostWriteIsFoundAmongManyTimeouts(t *testing.T) {
+	counter := porcupine.NondeterministicModel{
+		Init: func() []any { return []any{0} },
+		Step: func(state, in, out any) []any {
+			switch sum := state.(int) + in.(int); out {
+			case nil:
+				return []any{state, sum}
+			case sum:
+				return []any{sum}
+			}
+			return nil
+		},
+	}
+	for lost, want := range map[int]string{
+		0: `^$`, 1: `(?s)^not linearizable: .*Porcupine confirms the violation.*own search has proved.*older timeouts.*← cannot come next`,
+	} {
+		var ops []porcupine.Operation
+		for i := range 40 {
+			ops = append(ops, porcupine.Operation{Input: 1 + i%5, Call: int64(i), Return: math.MaxInt64})
+		}
+		for i := range 30 {
+			ops = append(ops, porcupine.Operation{Input: 1, Output: 60 + i, Call: int64(100 + 2*i), Return: int64(101 + 2*i)})
+		}
+		ops = append(ops, porcupine.Operation{Input: 0, Output: 89 - lost, Call: 200, Return: 201})
+		got := failureOf(t, func(tb testing.TB) { tb.Helper(); faultlinetest.CheckOperations(tb, counter.ToModel(), ops) })
+		if !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("got %q, want %s", got, want)
+		}
+	}
 }
 
 // No order of these operations pops from an empty stack, so the model need not expect that.

@@ -7,13 +7,16 @@ import (
 	"fmt"
 	"math"
 	"runtime"
+	"runtime/metrics"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/anishathalye/porcupine"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/porcupine/orders"
 	"github.com/faultline-dev/faultline/history"
 )
 
@@ -30,6 +33,9 @@ type GoModel struct {
 	Returns func(state, input any) any
 	// Advice says what to add if the model does not tell what such an operation may have done.
 	Advice string
+
+	// hasSets is set if the search may follow the states of a nondeterministic model one by one.
+	hasSets bool
 }
 
 // Never is the return time of an operation with an unknown outcome.
@@ -64,7 +70,9 @@ func (m *GoModel) Check(ctx context.Context, ops []porcupine.Operation, o GoOpti
 		ctx, cancel = context.WithTimeout(ctx, o.Time)
 		defer cancel()
 	}
-	parts, err := m.partition(ops)
+	own := *m
+	own.hasSets = m.Returns == nil && isNondeterministic(m.Model) // Returns expects the whole set
+	parts, err := own.partition(ops)
 	if err != nil {
 		return GoResult{Err: err}
 	}
@@ -118,8 +126,8 @@ func (m *GoModel) partitionEvents(ops []porcupine.Operation) (groups [][]porcupi
 }
 
 const (
-	// If no part has ended for hardPartTime, another goroutine takes the next ones, up to spareWorkers of them. Otherwise
-	// a few hard parts could use up the time in which another would have been found illegal.
+	// If no part has ended for hardPartTime, twice as many goroutines take the next ones. Otherwise hard parts could use
+	// up the time in which another would have been found illegal. The memory is divided for spareWorkers more goroutines.
 	hardPartTime, spareWorkers = 100 * time.Millisecond, 8
 	// hangTime is how long a check waits for the model's steps after its limit on time.
 	hangTime = 500 * time.Millisecond
@@ -127,11 +135,11 @@ const (
 
 // checkParts decides the parts on all processors. It returns when no step is in progress any more, unless the model hangs.
 func checkParts(ctx context.Context, parts []*Part, o GoOptions) GoResult {
-	searching, stop := context.WithCancel(ctx)
-	defer stop()
+	searching, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
 	workers := min(len(parts), runtime.GOMAXPROCS(0))
-	mostWorkers := min(len(parts), workers+spareWorkers)
-	o.Memory /= int64(mostWorkers)
+	isHeapFull := watchHeap(o.Memory)
+	o.Memory /= int64(min(len(parts), workers+spareWorkers))
 	var taken atomic.Int64
 	ended := make(chan *Part, len(parts))
 	work := func() {
@@ -155,13 +163,14 @@ func checkParts(ctx context.Context, parts []*Part, o GoOptions) GoResult {
 				impatient = time.After(o.Patience)
 			}
 		case <-ticker.C:
-			if isStuck && workers < mostWorkers {
-				workers++
+			for most := min(2*workers, len(parts)); isStuck && workers < most; workers++ {
 				go work()
 			}
-			isStuck = true
+			if isStuck = true; isHeapFull() {
+				stop(orders.ErrMemory)
+			}
 		case <-impatient:
-			stop()
+			stop(nil)
 		case <-limit:
 			limit, hung = nil, time.After(hangTime)
 		case <-hung:
@@ -169,6 +178,19 @@ func checkParts(ctx context.Context, parts []*Part, o GoOptions) GoResult {
 		}
 	}
 	return r
+}
+
+// watchHeap returns a function that reports whether the heap has grown by some bytes since the function's first call. A
+// search can only guess how large the model's states are. 0 bytes mean no limit.
+func watchHeap(bytes int64) (isFull func() bool) {
+	read := func(name string) int64 {
+		sample := []metrics.Sample{{Name: name}}
+		metrics.Read(sample)
+		return int64(sample[0].Value.Uint64())
+	}
+	before := sync.OnceValue(func() int64 { return read("/memory/classes/heap/objects:bytes") })
+	// By default, Go collects garbage only when the heap has doubled.
+	return func() bool { return bytes > 0 && before()+bytes/2 < read("/gc/heap/live:bytes") }
 }
 
 // Verdict returns the verdict on all parts.

@@ -37,7 +37,7 @@ func hardPart(client int) (ops []porcupine.Operation) {
 
 func TestHardPartsLetAnIllegalOneBeFound(t *testing.T) {
 	t.Parallel()
-	const hardParts = 3
+	const hardParts = 40
 	var ops []porcupine.Operation
 	for client := range hardParts {
 		ops = append(ops, hardPart(client)...)
@@ -55,7 +55,7 @@ func TestAnUndecidedPartSaysWhereItsSearchIsStuck(t *testing.T) {
 	t.Parallel()
 	r := sums.Check(t.Context(), hardPart(0), usermodel.GoOptions{Budget: checker.Budget{Memory: 1 << 20}})
 	found := r.Describe(t.Context(), serial(t, "0 take 1 1"), nil)
-	const want = "the memory limit was reached. The longest order so far ends before 0 → -1, after 0 operations."
+	const want = "the memory limit was reached. All orders that were tried got stuck at 0 → -1 of client 0, after 0 operations and with 40 timeouts open."
 	if found.Verdict != checker.Unknown || !strings.Contains(found.Reason, want) {
 		t.Errorf("got %v", found)
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/porcupine/orders"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
 // A Part is the operations that the model's Partition has put together, with what the search has found among them.
@@ -82,8 +81,8 @@ func (p *Part) decide(ctx, searching context.Context, o GoOptions, triesModel bo
 		p.decision = d
 	}
 	if r.Err != nil {
-		p.stuck = fmt.Sprintf(" The longest order so far ends before %s, after %s.",
-			p.model.Label(p.Operations[r.Stuck]), phrase.Plural(r.Passed, "operation"))
+		op := p.Operations[r.Stuck]
+		p.stuck = stuckAt(fmt.Sprintf("%s of client %d", p.model.Label(op), op.ClientId), r)
 	}
 }
 
@@ -97,6 +96,7 @@ func (p *Part) problem(ctx context.Context) orders.Problem {
 			problem.Spans[i].To = history.Forever - 1
 		}
 	}
+	problem.HasSets = m.hasSets
 	problem.AreTwins = func(a, b int) bool {
 		x, y := &p.Operations[a], &p.Operations[b]
 		if sameInput, _ := orders.Compare(x.Input, y.Input); !sameInput {
@@ -121,6 +121,14 @@ func (p *Part) problem(ctx context.Context) orders.Problem {
 		return next, legal
 	}
 	return problem
+}
+
+// isNondeterministic reports whether a model comes from porcupine.NondeterministicModel.ToModel. A model cannot tell that
+// itself, but all such models share the code of their functions. Step may be wrapped, as for logging.
+func isNondeterministic(m porcupine.Model) bool {
+	example := (&porcupine.NondeterministicModel{Step: func(_, _, _ any) []any { return nil }}).ToModel()
+	haveSameCode := func(f, g any) bool { return reflect.ValueOf(f).Pointer() == reflect.ValueOf(g).Pointer() }
+	return haveSameCode(m.Init, example.Init) && haveSameCode(m.Equal, example.Equal)
 }
 
 // lenient returns a problem in which a step that panics is illegal. The search for a witness leaves operations out, and so

@@ -47,13 +47,19 @@ func confirm(ctx context.Context, p orders.Problem, r orders.Result) decision {
 			return decision{doubt: disagreement}
 		}
 	case r.Verdict == checker.Valid && p.KeepsOrder:
-		if d.isConfirmed = p.Accepts(r.Order); !d.isConfirmed {
+		if d.isConfirmed = r.IsByPorcupine || p.Accepts(r.Order); !d.isConfirmed {
 			return decision{doubt: disagreement}
 		}
 	case r.Verdict == checker.Unknown && ctx.Err() == nil:
 		d.doubt = r.Err.Error()
 	}
 	return d
+}
+
+// stuckAt says where an undecided search has ended. `operation` describes the call Result.Stuck.
+func stuckAt(operation string, r orders.Result) string {
+	return fmt.Sprintf(" All orders that were tried got stuck at %s, after %s and with %s open.",
+		operation, phrase.Plural(r.Passed, "operation"), phrase.Plural(r.Timeouts, "timeout"))
 }
 
 // A teller puts the calls and states of a key into words.
@@ -125,7 +131,7 @@ func (r *report) explain(key string, w *orders.Witness, t teller) {
 	r.found.Add(a, shown...)
 	if w.States != nil {
 		trace := r.trace(w, t)
-		trace.Note = "Porcupine found no order of these operations that fits your model. " + w.Beginning(init)
+		trace.Note = "No order of these operations fits your model. " + w.Beginning(init) + " " + w.Proof()
 		r.Violations = append(r.Violations, Violation{r.found.Anomalies[len(r.found.Anomalies)-1], trace})
 	}
 }

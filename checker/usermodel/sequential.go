@@ -148,6 +148,9 @@ func (o *oracle) checkAll(ctx context.Context, keys []*key) {
 		if r.Verdict != checker.Unknown || !k.abandoned {
 			w.aside(func() { k.decision = confirm(ctx, k.problem(o, func(int) {}), r) })
 		}
+		if i := k.sources[r.Stuck]; r.Err != nil {
+			k.stuck = stuckAt(fmt.Sprintf("%s of %s at %s", o.h.F(i), o.h.Who(i), checker.At(o.h.Done(i))), r)
+		}
 	}
 	if atOnce := min(len(keys), keysAtOnce); atOnce > 1 {
 		o.interleave(keys, atOnce, func(k *key, w waiter) { decide(k, o.bytes/2/int64(atOnce), w) })

@@ -63,33 +63,46 @@ func (s *search[S]) perform(t task) {
 	case widening:
 		s.widen(t.place)
 	default:
-		from, to := s.optionalOf(t)
-		s.tryOptional(t.place, from, to)
-		if from == 0 {
-			return
-		}
+		s.tryOptional(t.place, s.optionalOf(t.level, t.stage))
 	}
-	if len(s.optional) > 0 && s.optional[0].from <= s.certain[t.level].To {
-		s.tasks.postpone(t)
+	s.postponeOptional(t)
+}
+
+// postponeOptional adds the next stage of a task that has optional calls to try.
+func (s *search[S]) postponeOptional(t task) {
+	stage, debt := t.stage+1, int32(optionalDebt)
+	if stage == freshOptional && len(s.optionalOf(t.level, stage)) > 0 {
+		debt = freshDebt
+	} else if stage == freshOptional {
+		stage++
+	}
+	if len(s.optionalOf(t.level, stage)) > 0 {
+		heap.Push(&s.tasks.postponed, task{t.place, stage, s.tasks.debt + debt})
 	}
 }
 
-// optionalOf returns the optional calls that a postponed task tries. The latest ones are the most likely to explain a
-// result, so the first such stage has a few of these, and each further stage has more and older ones.
-func (s *search[S]) optionalOf(t task) (from, to int) {
+// optionalOf returns the kinds of optional calls that a stage tries. A call that times out mostly takes effect about as
+// soon as any other, or never. So the first stage has those that were just invoked, and each further stage has more and
+// older ones.
+func (s *search[S]) optionalOf(level, stage int32) []int32 {
 	const growth = 4
-	from = s.invokedOptional(t.level)
-	for stage, count := firstOptional, growth; stage <= t.stage; stage, count = stage+1, count*growth {
-		from, to = max(0, from-count), from
+	kinds := s.latestOfKinds(level)
+	since := s.certain[max(0, level-freshLevels)].From
+	from, to := 0, 0
+	for to < len(kinds) && s.optional[kinds[to]].from >= since {
+		to++
 	}
-	return from, to
+	for count := growth; stage > freshOptional; stage, count = stage-1, count*growth {
+		from, to = to, min(to+count, len(kinds))
+	}
+	return kinds[from:to]
 }
 
 // The stages in which a dive continues a visit.
 const (
 	guessing int32 = iota
 	widening
-	firstOptional
+	freshOptional
 )
 
 // A task is a stage of a visit.
@@ -105,6 +118,14 @@ type task struct {
 // calls. A dive that tried the optional calls first would try all their combinations at each such dead end.
 const optionalDebt = 8
 
+const (
+	// freshDebt replaces optionalDebt for the calls that were invoked since the call freshLevels earlier. A fault makes
+	// many calls time out at once, and the next result may need most of them.
+	freshDebt, freshLevels = 2, 4
+	// doubtfulDebt is for a visit that differs from an earlier one only in its optional calls. It seldom leads further.
+	doubtfulDebt = 64
+)
+
 func (t task) priority() int32 { return t.level - t.debt }
 
 // tasks has what a dive has yet to do. The task with the highest priority comes first.
@@ -116,6 +137,8 @@ type tasks struct {
 	batch []task
 	// debt is that of the current task, and passes on to the new ones.
 	debt int32
+	// extraDebt is what a trace adds for the next visit.
+	extraDebt int32
 	// stuck counts the tasks since the dive has last come further.
 	stuck int
 }
@@ -129,16 +152,16 @@ const patientTasks, wideningDebt = 512, 16
 
 func (s *search[S]) pushWidening(at place) {
 	q := &s.tasks
-	if q.stuck < patientTasks || s.isProbablyIllegal {
+	if q.stuck < patientTasks {
 		q.push(at, widening)
 	} else {
-		heap.Push(&q.postponed, task{at, widening, q.debt + wideningDebt})
+		q.delay(at, widening, wideningDebt)
 	}
 }
 
-// postpone adds the next stage of a task that tries optional calls.
-func (q *tasks) postpone(t task) {
-	heap.Push(&q.postponed, task{t.place, max(t.stage+1, firstOptional), t.debt + optionalDebt})
+// delay adds a task with more debt than the current one.
+func (q *tasks) delay(at place, stage, debt int32) {
+	heap.Push(&q.postponed, task{at, stage, q.debt + debt})
 }
 
 // advanced notes that the dive has come further than ever, which shows that its optional calls were of use.
@@ -208,8 +231,8 @@ func (s *search[S]) upcomingSteps(yield func(state any, call int) bool) {
 
 func (s *search[S]) yieldSteps(at place, yield func(state any, call int) bool) (goesOn bool) {
 	v := s.at(at)
-	for _, o := range s.trying {
-		if !yield(v.state.value, int(o.call)) {
+	for _, position := range s.trying {
+		if !yield(v.state.value, int(s.optional[position].call)) {
 			return false
 		}
 	}

@@ -5,3 +5,27 @@ func (p Problem) WithHorizon(levels int) Problem {
 	p.horizon = levels
 	return p
 }
+
+// The strategies, for Problem.Beginning and Problem.Only.
+const (
+	Diving          = diving
+	Tracing         = tracing
+	Sweeping        = sweeping
+	Merging         = merging
+	AskingPorcupine = askingPorcupine
+)
+
+// Strategy is a way to search.
+type Strategy = strategy
+
+// Beginning returns a problem whose main search has a strategy, and turns of some work. 0 means the usual turns.
+func (p Problem) Beginning(s Strategy, turn int) Problem {
+	p.strategy, p.turn = s, turn
+	return p
+}
+
+// Only returns a problem that has a single search.
+func (p Problem) Only(s Strategy) Problem {
+	p.strategy, p.isAlone = s, true
+	return p
+}

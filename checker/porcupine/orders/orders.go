@@ -66,18 +66,22 @@ func (s Search) Order(ctx context.Context, bytes int64) []int {
 	return order[:slices.Index(order, len(s.Spans))] // that is the operation `ended`
 }
 
-// question returns the model and the operations for Porcupine.
-func (s Search) question(l *Limit) (porcupine.Model, []porcupine.Operation) {
+// operationsOf returns the calls for Porcupine, and the operation `ended`. The input of a call is its position.
+func operationsOf(spans []Span) []porcupine.Operation {
 	var last time.Duration
-	ops := make([]porcupine.Operation, len(s.Spans), len(s.Spans)+1)
-	for i, span := range s.Spans {
+	ops := make([]porcupine.Operation, len(spans), len(spans)+1)
+	for i, span := range spans {
 		ops[i] = porcupine.Operation{Input: i, Call: int64(span.From), Return: int64(span.To)}
 		last = max(last, span.From)
 		if !span.Optional() {
 			last = max(last, span.To)
 		}
 	}
-	ops = append(ops, porcupine.Operation{Input: ended{}, Call: int64(last + 1), Return: int64(last + 1)})
+	return append(ops, porcupine.Operation{Input: ended{}, Call: int64(last + 1), Return: int64(last + 1)})
+}
+
+// question returns the model and the operations for Porcupine.
+func (s Search) question(l *Limit) (porcupine.Model, []porcupine.Operation) {
 	m := l.Model(progress{state: s.Init}, func(state, input any) (bool, any) {
 		call, isCall := input.(int)
 		before, running := state.(progress)
@@ -93,7 +97,7 @@ func (s Search) question(l *Limit) (porcupine.Model, []porcupine.Operation) {
 		}
 		return true, progress{after, before.twins}
 	})
-	return m, ops
+	return m, operationsOf(s.Spans)
 }
 
 // Limit bounds the time and memory of one search.

@@ -55,7 +55,7 @@ func (s *search[S]) deadEnd() *Witness {
 	cut := s.cutOf(path, culprit)
 	w := &Witness{
 		Culprit: int(culprit.call), Init: s.at(path[cut]).state.value, Before: s.at(path[len(path)-1]).state.value,
-		HasOtherStarts: s.hasOtherStarts(path[cut]),
+		HasOtherStarts: s.hasOtherStarts(path[cut]), IsMerged: s.hasMerged,
 	}
 	for _, at := range path {
 		w.earlierStates = append(w.earlierStates, s.at(at).state.value)
@@ -124,9 +124,17 @@ func (s *search[S]) addCalls(w *Witness, from place, isAfterCut map[int]bool) {
 		w.Calls = append(w.Calls, Call{Span: span, Call: int(c.call)})
 	}
 	// An older optional call could take effect here too, but the search has tried that, and the reader need not.
+	// A merged visit has used further calls, but does not know which. The earliest ones stand for those.
+	unnamed := int(v.usedCount) - v.used.count()
 	for i, o := range s.optional[:s.invokedOptional(s.deepest)] {
-		if !v.used.has(i) && (o.from >= s.certain[from.level].From || isAfterCut[int(o.call)]) {
+		switch {
+		case v.used.has(i):
+		case unnamed > 0:
+			unnamed--
+		case o.from >= s.certain[from.level].From || isAfterCut[int(o.call)]:
 			w.Calls = append(w.Calls, Call{Span: Span{From: o.from, To: history.Forever}, Call: int(o.call)})
+		default:
+			w.OlderTimeouts++
 		}
 	}
 }

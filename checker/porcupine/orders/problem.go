@@ -28,13 +28,19 @@ type Problem struct {
 	Hash  func(state any) uint64
 	// AreTwins, if set, reports whether two calls do the same in every state. The search then tries only one of them.
 	AreTwins func(a, b int) bool
+	// HasSets is set if each state is a []any of possible states, as with porcupine.NondeterministicModel. A step must
+	// treat each of them alone. The search then follows them one by one, since n states can form 2ⁿ sets.
+	HasSets bool
 	// KeepsOrder asks for Result.Order. The search then keeps all its states in memory.
 	KeepsOrder bool
 
-	// isProbablyIllegal is set if all orders must be tried anyway. Trying them depth first repeats the fewest steps.
-	isProbablyIllegal bool
 	// horizon replaces the result of horizonOf, so that tests reach all parts of the search with a few calls.
 	horizon int
+	// strategy is that of the main search. If isAlone is set, no other search takes turns with it.
+	strategy strategy
+	isAlone  bool
+	// turn replaces turnWork in tests.
+	turn int
 }
 
 // Upcoming yields the states and calls whose steps the search will probably need next.
@@ -48,10 +54,14 @@ type Result struct {
 	// Stuck is the first call whose return no order has explained, and Passed counts the calls that returned before it.
 	// Both are set unless the verdict is valid.
 	Stuck, Passed int
+	// Timeouts counts the calls with an unknown outcome that were invoked before Stuck returned.
+	Timeouts int
 	// Order has the calls that take effect, if the verdict is valid and Problem.KeepsOrder is set.
 	Order []int
+	// IsByPorcupine is set if Porcupine has found the order. Order is then empty.
+	IsByPorcupine bool
 
-	// deadEnd is set if the verdict is invalid. Problem.Witness completes it.
+	// deadEnd is the end of the longest order. If the verdict is invalid, Problem.Witness completes it.
 	deadEnd *Witness
 }
 
@@ -61,13 +71,23 @@ var ErrMemory = errors.New("the memory limit was reached")
 // Find searches for a legal order. The verdict is unknown if ctx ends first, or if the search needs more than about the
 // given bytes. 0 bytes mean no limit.
 func (p Problem) Find(ctx context.Context, bytes int64) Result {
+	return decide(ctx, p, cmp.Or(bytes, math.MaxInt64))
+}
+
+// search performs the runner's search.
+func (r *runner) search() Result {
+	p := r.race.problem
+	if r.strategy == askingPorcupine {
+		return p.byPorcupine(r)
+	}
 	var required []int // see late.go
 	for {
 		t := newTimeline(p, required)
-		r, unfit := p.findOn(ctx, t, cmp.Or(bytes, math.MaxInt64))
+		r.race.hasOptional = r.race.hasOptional || len(t.optional) > 0
+		result, unfit := p.findOn(r, t)
 		t.release()
 		if len(unfit) == 0 {
-			return r
+			return result
 		}
 		required = slices.Concat(required, unfit)
 		slices.Sort(required)
@@ -76,14 +96,14 @@ func (p Problem) Find(ctx context.Context, bytes int64) Result {
 
 // findOn uses the smallest sets that have a bit for each call in progress. It also returns the late calls that do not
 // fit behind the order that it has found.
-func (p Problem) findOn(ctx context.Context, t *timeline, bytes int64) (_ Result, unfit []int) {
+func (p Problem) findOn(r *runner, t *timeline) (_ Result, unfit []int) {
 	switch {
 	case t.slots <= wordBits*len(narrow{}):
-		return run[narrow](ctx, p, t, bytes)
+		return run[narrow](r, p, t)
 	case t.slots <= wordBits*len(wide{}):
-		return run[wide](ctx, p, t, bytes)
+		return run[wide](r, p, t)
 	case t.slots <= wordBits*len(widest{}):
-		return run[widest](ctx, p, t, bytes)
+		return run[widest](r, p, t)
 	}
 	return Result{Err: fmt.Errorf("more than %d operations are in progress at once", wordBits*len(widest{}))}, nil
 }

@@ -1,11 +1,14 @@
 package orders_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
 	"math/rand/v2"
+	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -23,6 +26,8 @@ type machine struct {
 	spans []orders.Span
 	kinds []int
 	table [][]int // the next state for each kind and state, or illegal
+	// forks, if set, makes the model nondeterministic. It has a second next state, or illegal.
+	forks [][]int
 }
 
 const illegal = -1
@@ -30,16 +35,18 @@ const illegal = -1
 func randomTable(rng *rand.Rand, states int) (table [][]int) {
 	for range 2 * states {
 		next := make([]int, states)
-		style := rng.IntN(4)
+		style := rng.IntN(6)
 		written := rng.IntN(states)
 		for state := range next {
 			switch {
 			case style == 0: // a write
 				next[state] = written
-			case style == 1 && state == written: // a read
+			case style%4 == 1 && state == written: // a read
 				next[state] = state
-			case style == 1:
+			case style%4 == 1:
 				next[state] = illegal
+			case style == 2: // an addition, so that different calls add up to the same state
+				next[state] = (state + written) % states
 			default:
 				next[state] = rng.IntN(states+1) - 1
 			}
@@ -49,25 +56,80 @@ func randomTable(rng *rand.Rand, states int) (table [][]int) {
 	return append(table, make([]int, states)) // so that some call is legal in each state
 }
 
+// counterTable has additions and reads of a counter that is reset only at its top. Different additions give the same sum,
+// so orders merge. And even many of them cannot explain a low read, so wrong histories stay wrong.
+func counterTable(states int) (table [][]int) {
+	for value := range states {
+		read, add := slices.Repeat([]int{illegal}, states), make([]int, states)
+		read[value] = value
+		for state := range add {
+			add[state] = min(state+1+value%3, states-1)
+		}
+		table = append(table, read, read, read, read)
+		if value < 9 {
+			table = append(table, add)
+		}
+	}
+	reset := slices.Repeat([]int{illegal}, states)
+	reset[states-1] = 0
+	return append(table, reset)
+}
+
+// randomForks lets some kinds of calls have no effect, and others have a second one.
+func randomForks(rng *rand.Rand, table [][]int) (forks [][]int) {
+	for _, row := range table {
+		style, second := rng.IntN(4), slices.Repeat([]int{illegal}, len(row))
+		for state, next := range row {
+			if next != illegal && style < 2 {
+				second[state] = []int{state, rng.IntN(len(row))}[style]
+			}
+		}
+		forks = append(forks, second)
+	}
+	return forks
+}
+
+// after returns the sorted states that a kind of call can leave after any of some states.
+func (m machine) after(states []any, kind int) (all []any) {
+	for _, table := range [][][]int{m.table, m.forks} {
+		for i := 0; table != nil && i < len(states); i++ {
+			if next := table[kind][states[i].(int)]; next != illegal {
+				all = append(all, next)
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b any) int { return a.(int) - b.(int) })
+	return slices.Compact(all)
+}
+
 // randomMachine performs calls one after another, and then stretches their spans. Some get a wrong kind, or an unknown
 // outcome in either of its two forms.
 func randomMachine(rng *rand.Rand) machine {
-	states := 2 + rng.IntN(4)
+	states := 2 + rng.IntN(7)
 	m := machine{table: randomTable(rng, states)}
-	calls, stretch := 1+rng.IntN([]int{8, 14, 50}[rng.IntN(3)]), 1+rng.IntN(6)
-	state, unknown := 0, rng.IntN(5)
+	if rng.IntN(2) == 0 {
+		m.table = counterTable(4 * states)
+	}
+	if rng.IntN(3) == 0 {
+		m.forks = randomForks(rng, m.table)
+	}
+	calls, stretch := 1+rng.IntN([]int{8, 14, 14, 20, 40}[rng.IntN(5)]), 1+rng.IntN(5)
+	state, unknown := 0, rng.IntN(9)
+	left := 8 // unknown outcomes, each of which doubles Porcupine's time
 	for now := range calls {
 		kind := rng.IntN(len(m.table))
 		for m.table[kind][state] == illegal {
 			kind = rng.IntN(len(m.table))
 		}
 		span := orders.Span{From: time.Duration(now - rng.IntN(stretch)), To: time.Duration(now + rng.IntN(stretch))}
-		isUnknown := rng.IntN(calls) < unknown
+		isUnknown := rng.IntN(calls) < unknown && left > 0
 		if isUnknown {
+			left--
 			span.To = []time.Duration{history.Forever, time.Hour}[rng.IntN(2)]
 		}
 		if !isUnknown || rng.IntN(2) == 0 {
-			state = m.table[kind][state]
+			next := m.after([]any{state}, kind)
+			state = next[rng.IntN(len(next))].(int)
 		}
 		if rng.IntN(calls) < 3 {
 			kind = rng.IntN(len(m.table))
@@ -110,7 +172,7 @@ var forms = []form{
 }
 
 func (m machine) problem(f form) orders.Problem {
-	return orders.Problem{
+	p := orders.Problem{
 		Spans: m.spans, Init: f.write(0, 0), Equal: f.equal, Hash: f.hash,
 		AreTwins: func(a, b int) bool { return m.kinds[a] == m.kinds[b] },
 		Step: func(state any, call int, _ orders.Upcoming) (any, bool) {
@@ -118,24 +180,48 @@ func (m machine) problem(f form) orders.Problem {
 			return f.write(next, call), next != illegal
 		},
 	}
+	if m.forks != nil {
+		p.Init, p.HasSets, p.Equal, p.Hash = []any{0}, true, areEqualSets, nil
+		p.Step = func(states any, call int, _ orders.Upcoming) (any, bool) {
+			next := m.after(states.([]any), m.kinds[call])
+			return next, next != nil
+		}
+	}
+	return p
 }
 
-// byPorcupine checks some calls from a state with nothing but Porcupine. A call that never returns is ordered last if
+func areEqualSets(a, b any) bool { return slices.Equal(a.([]any), b.([]any)) }
+
+// statesOf returns the possible states in a state of the machine's problem.
+func (m machine) statesOf(f form, state any) []any {
+	if m.forks != nil {
+		return state.([]any)
+	}
+	return []any{f.read(state)}
+}
+
+// byPorcupine checks some calls from some possible states with nothing but Porcupine. A call that never returns is ordered last if
 // it has no effect, and must be legal there.
-func (m machine) byPorcupine(state int, calls []orders.Call) bool {
+func (m machine) byPorcupine(states []any, calls []orders.Call) bool {
 	const end, afterEnd = -1, -2
 	ops := []porcupine.Operation{{Input: end, Call: math.MaxInt64 - 1, Return: math.MaxInt64 - 1}}
 	for _, c := range calls {
 		ops = append(ops, porcupine.Operation{Input: c.Call, Call: int64(c.From), Return: int64(c.To)})
 	}
 	return porcupine.CheckOperations(porcupine.Model{
-		Init: func() any { return state },
-		Step: func(state, call, _ any) (bool, any) {
-			if call == end || state == afterEnd {
-				return true, afterEnd
+		Init: func() any { return states }, Equal: areEqualSets,
+		Hash: func(states any) (hash uint64) {
+			for _, state := range states.([]any) {
+				hash |= 1 << (state.(int) - afterEnd)
 			}
-			next := m.table[m.kinds[call.(int)]][state.(int)]
-			return next != illegal, next
+			return hash * 0x9e3779b97f4a7c15
+		},
+		Step: func(states, call, _ any) (bool, any) {
+			if call == end || states.([]any)[0] == afterEnd {
+				return true, []any{afterEnd}
+			}
+			next := m.after(states.([]any), m.kinds[call.(int)])
+			return next != nil, next
 		},
 	}, ops)
 }
@@ -153,49 +239,73 @@ func (m machine) until(now time.Duration) (calls []orders.Call) {
 	return calls
 }
 
+// agreeWithPorcupine checks each history twice: as users do, and with another search first. The cheaper proof is first
+// for half of the histories. Short turns let the searches interrupt each other even in a small history.
 func agreeWithPorcupine(t *testing.T, histories uint64) {
 	t.Helper()
 	counts := map[checker.Verdict]uint64{}
+	var merged uint64
 	for seed := range histories {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		m := randomMachine(rng)
 		f := forms[rng.IntN(len(forms))]
 		p := m.problem(f).WithHorizon(rng.IntN(6))
 		p.KeepsOrder, p.PrefersBatches = rng.IntN(4) == 0, rng.IntN(4) == 0
-		r := p.Find(t.Context(), 0)
-		counts[r.Verdict]++
-		isLegal := m.byPorcupine(0, m.until(history.Forever))
-		if r.Verdict == checker.Unknown || isLegal != (r.Verdict == checker.Valid) {
-			t.Fatalf("seed %d: got %v, but Porcupine says %v for %+v", seed, r.Verdict, isLegal, m)
+		first := orders.Merging
+		if rng.IntN(2) == 0 {
+			first = []orders.Strategy{orders.Diving, orders.Tracing, orders.Sweeping, orders.AskingPorcupine}[rng.IntN(4)]
 		}
-		if isLegal && p.KeepsOrder && !p.Accepts(r.Order) {
-			t.Fatalf("seed %d: the order %v is illegal for %+v", seed, r.Order, m)
-		}
-		if isLegal {
-			continue
-		}
-		w := p.Witness(t.Context(), r)
-		if w.Porcupine != checker.Invalid || m.byPorcupine(f.read(w.Init), w.Calls) {
-			t.Fatalf("seed %d: the witness %+v is legal for %+v", seed, w, m)
-		}
-		now := m.spans[w.Culprit].To
-		if m.byPorcupine(0, m.until(now)) || !m.byPorcupine(0, m.until(now-1)) {
-			t.Fatalf("seed %d: the culprit %d is not the first illegal return of %+v", seed, w.Culprit, m)
+		isLegal := m.byPorcupine([]any{0}, m.until(history.Forever))
+		for _, p := range []orders.Problem{p, p.Beginning(first, []int{0, 0, 2, 100}[rng.IntN(4)])} {
+			r := p.Find(t.Context(), 0)
+			counts[r.Verdict]++
+			if r.Verdict == checker.Unknown || isLegal != (r.Verdict == checker.Valid) {
+				t.Fatalf("seed %d: got %v, but Porcupine says %v for %+v", seed, r.Verdict, isLegal, m)
+			}
+			if isLegal && p.KeepsOrder && !r.IsByPorcupine && !p.Accepts(r.Order) {
+				t.Fatalf("seed %d: the order %v is illegal for %+v", seed, r.Order, m)
+			}
+			if isLegal {
+				continue
+			}
+			w := p.Witness(t.Context(), r)
+			if flaw := m.flawOf(f, w); flaw != "" {
+				t.Fatalf("seed %d: the witness %+v %s for %+v", seed, w, flaw, m)
+			}
+			if w.IsMerged {
+				merged++
+			}
 		}
 	}
-	if min(counts[checker.Valid], counts[checker.Invalid]) < histories/5 {
-		t.Errorf("the verdicts are %v; want many of both", counts)
+	t.Logf("verdicts %v, of which %d are refutations by merged orders", counts, merged)
+	if min(counts[checker.Valid], counts[checker.Invalid]) < 2*histories/5 || merged < histories/100 {
+		t.Error("want many of each")
 	}
+}
+
+// flawOf says what is wrong with a witness. Merged orders may pass a few returns that no real order passes.
+func (m machine) flawOf(f form, w orders.Witness) string {
+	switch now := m.spans[w.Culprit].To; {
+	case w.Porcupine != checker.Invalid || m.byPorcupine(m.statesOf(f, w.Init), w.Calls):
+		return "is legal"
+	case m.byPorcupine([]any{0}, m.until(now)):
+		return "has a culprit whose return is legal"
+	case !w.IsMerged && !m.byPorcupine([]any{0}, m.until(now-1)):
+		return "has a culprit that is not the first illegal return"
+	}
+	return ""
 }
 
 func TestTheSearchAgreesWithPorcupine(t *testing.T) {
 	t.Parallel()
-	agreeWithPorcupine(t, 10_000)
+	agreeWithPorcupine(t, 2000)
 }
 
+// `make agree` sets FAULTLINE_HISTORIES.
 func TestTheSearchAgreesWithPorcupineOnManyHistories(t *testing.T) {
 	scope.Slow(t)
-	agreeWithPorcupine(t, 200_000)
+	histories, _ := strconv.ParseUint(os.Getenv("FAULTLINE_HISTORIES"), 10, 64)
+	agreeWithPorcupine(t, cmp.Or(histories, 10_000))
 }
 
 // tickets returns calls that all overlap. Each is legal only after the one before it, except that of `wrong`.
@@ -240,7 +350,7 @@ func TestManyStatesWithoutAHashNeedFewComparisons(t *testing.T) {
 	r := appends(5, 3, func(a, b any) bool {
 		comparisons++
 		return slices.Equal(a.([]int), b.([]int))
-	}).Find(t.Context(), 0)
+	}).Only(orders.Diving).Find(t.Context(), 0)
 	if r.Verdict != checker.Invalid || comparisons > 10*states {
 		t.Errorf("got %v after %d comparisons; want only a few for each of %d states", r.Verdict, comparisons, states)
 	}

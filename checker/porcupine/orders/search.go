@@ -1,7 +1,7 @@
 package orders
 
 import (
-	"context"
+	"cmp"
 	"reflect"
 	"sync"
 
@@ -19,9 +19,7 @@ type search[S slotSet] struct {
 	visited[S]
 	*timeline
 
-	stop  func() error
-	bytes int64
-	err   error
+	err error
 
 	// deepest is the highest level of any visit in this dive or sweep.
 	deepest int32
@@ -35,16 +33,24 @@ type search[S slotSet] struct {
 	// current is the visit that the search continues.
 	current place
 	// trying has the optional calls that it tries there, if any.
-	trying                 []optionalCall
+	trying                 []int32
 	isGuessing, isSweeping bool
 	// changes is memory for widen.
 	changes []change
+	// kinds is the result of latestOfKinds for a number of invoked calls.
+	kinds        []int32
+	kindsInvoked int
+	// odds has an element for each rank if the strategy is tracing.
+	odds []odds
 }
 
 // A change is a legal call with the state after it.
 type change struct {
 	rank int32
 	next state
+	each []state
+	// debt is what the call adds to the debt of a trace.
+	debt int32
 }
 
 // A start is a visit that is not stored yet.
@@ -57,19 +63,26 @@ type start[S slotSet] struct {
 var spareSearches sync.Pool //nolint:gochecknoglobals // holds no state
 
 // run performs one search; see Problem.findOn.
-func run[S slotSet](ctx context.Context, p Problem, t *timeline, bytes int64) (r Result, unfit []int) {
+func run[S slotSet](runner *runner, p Problem, t *timeline) (r Result, unfit []int) {
 	s, isReused := spareSearches.Get().(*search[S])
 	if !isReused {
 		s = new(search[S])
 		s.upcoming = s.upcomingSteps
 	}
-	s.reset(p)
-	s.timeline, s.stop, s.bytes = t, ctx.Err, bytes
+	p.KeepsOrder = p.KeepsOrder && runner.strategy != merging
+	s.reset(p, runner)
+	s.timeline = t
+	if runner.strategy == tracing {
+		s.odds = make([]odds, len(t.certain))
+	}
 	s.takeTurns()
 	if !s.isComplete {
 		r.Stuck, r.Passed = int(t.certain[s.furthest].call), int(s.furthest)
+		r.Timeouts = t.invokedOptional(s.furthest)
 	}
 	switch {
+	case s.isComplete && runner.strategy == merging:
+		r.Err = errNoProof
 	case s.isComplete:
 		r.Verdict = checker.Valid
 		r.Order, unfit = s.completeOrder()
@@ -77,6 +90,9 @@ func run[S slotSet](ctx context.Context, p Problem, t *timeline, bytes int64) (r
 		r.Verdict, r.deadEnd = checker.Invalid, s.deadEnd()
 	default:
 		r.Err = s.err
+		if runner.race.winner.Verdict == checker.Invalid && s.deepest == s.furthest {
+			r.deadEnd = s.deadEnd()
+		}
 	}
 	s.release()
 	return r, unfit
@@ -84,6 +100,9 @@ func run[S slotSet](ctx context.Context, p Problem, t *timeline, bytes int64) (r
 
 func (s *search[S]) release() {
 	s.forget(0)
+	if len(s.recent) > mostRecent { // few searches need so many
+		s.recent = nil
+	}
 	clear(s.recent)
 	clear(s.changes[:cap(s.changes)])
 	*s = search[S]{
@@ -100,7 +119,12 @@ func (s *search[S]) takeTurns() {
 		s.final, s.isComplete = first, true
 		return
 	}
-	for starts := []start[S]{{visit: first}}; len(starts) > 0; starts = s.sweep(starts) {
+	starts := []start[S]{{visit: first}}
+	if s.runner.isSweep() {
+		s.sweep(starts, s.end())
+		return
+	}
+	for ; len(starts) > 0; starts = s.sweep(starts, s.deepest) {
 		if isExhaustive := s.dive(starts); isExhaustive || !s.goesOn() {
 			return
 		}
@@ -113,18 +137,15 @@ const stateBytes = 100
 // goesOn reports whether the search has neither found an order nor reached a limit.
 func (s *search[S]) goesOn() bool {
 	if s.err == nil {
-		s.err = s.stop()
+		s.err = s.runner.proceed()
 	}
 	return s.err == nil && !s.isComplete
 }
 
 // checkMemory ends the search if its visits need too much.
 func (s *search[S]) checkMemory() {
-	const usedBitsPerByte = 8
-	each := int64(reflect.TypeFor[visit[S]]().Size()) + stateBytes + int64(len(s.optional)/usedBitsPerByte)
-	if int64(s.stored)*each > s.bytes {
-		s.err = ErrMemory
-	}
+	each := int64(reflect.TypeFor[visit[S]]().Size()) + stateBytes + int64(len(s.optional)/bitsPerByte)
+	s.err = cmp.Or(s.err, s.runner.uses(int64(s.stored+2*len(s.known))*each))
 }
 
 // guess continues a visit with one call only: the legal one that returns first.
@@ -136,17 +157,17 @@ func (s *search[S]) guess(at place) {
 			continue
 		}
 		if has(&v.idle, c.slot) {
-			s.follow(at, rank, &v.state)
+			s.follow(at, rank, &v.state, nil)
 			return
 		}
 		switch step := s.step(&v.state, c.call); {
 		case step.legal && step.next.id == v.state.id && rank != at.level:
 			add(&v.idle, c.slot)
 		case step.legal:
-			s.follow(at, rank, &step.next)
+			s.follow(at, rank, &step.next, step.each)
 			return
 		case rank == at.level && s.wasIdle(at):
-			s.follow(at, rank, &v.state)
+			s.follow(at, rank, &v.state, nil)
 			return
 		}
 	}
@@ -181,20 +202,27 @@ func (s *search[S]) widen(at place) {
 		if has(&v.done, c.slot) {
 			continue
 		}
-		switch step := s.carefulStep(&v.state, c.call); {
+		step := s.carefulStep(&v.state, c.call)
+		credit := s.weigh(rank, step.legal)
+		if has(&v.idle, c.slot) { // it has had its credit
+			credit = 0
+		}
+		switch {
 		case !step.legal:
 		case step.next.id == v.state.id:
 			add(&v.idle, c.slot)
+			s.tasks.debt -= credit
 		case !s.hasUrgentTwin(v, c):
-			s.changes = append(s.changes, change{rank, step.next})
+			s.changes = append(s.changes, change{rank, step.next, step.each, earlyDebt*min(1, rank-at.level) - credit})
 		}
 	}
 	canPass, unchanged := has(&v.idle, s.certain[at.level].slot), v.state
 	for i := len(s.changes) - 1; i >= 0; i-- {
-		s.follow(at, s.changes[i].rank, &s.changes[i].next)
+		s.tasks.extraDebt = s.changes[i].debt
+		s.follow(at, s.changes[i].rank, &s.changes[i].next, s.changes[i].each)
 	}
-	if canPass {
-		s.follow(at, at.level, &unchanged)
+	if s.tasks.extraDebt = 0; canPass {
+		s.follow(at, at.level, &unchanged, nil)
 	}
 }
 
@@ -213,14 +241,21 @@ func (s *search[S]) hasUrgentTwin(v *visit[S], later *certainCall) bool {
 	return false
 }
 
-// follow enters the visit after a certain call.
-func (s *search[S]) follow(from place, rank int32, next *state) {
+// follow enters the visit after a certain call, or one visit for each of its possible states.
+func (s *search[S]) follow(from place, rank int32, next *state, each []state) {
+	if each != nil {
+		for i := range each {
+			s.follow(from, rank, &each[i], nil)
+		}
+		return
+	}
 	parent, c := s.at(from), &s.certain[rank]
 	v := visit[S]{state: *next, done: parent.done, idle: parent.idle, used: parent.used, hidden: parent.hidden, parent: from, via: c.call}
+	v.usedCount = parent.usedCount
 	if next.id == parent.state.id && has(&parent.idle, c.slot) {
 		v.via = passes
 	}
-	if s.isGuessing && s.hasLate && !s.KeepsOrder && v.via != passes {
+	if s.isGuessing && s.hasLate && !s.KeepsOrder && !s.HasSets && v.via != passes {
 		s.hideLateCall(from, &v)
 	}
 	add(&v.done, c.slot)
@@ -235,26 +270,6 @@ func (s *search[S]) follow(from place, rank int32, next *state) {
 // passes is visit.via if the level's call has returned, and was idle before.
 const passes = -1
 
-// tryOptional continues a visit with each of timeline.optional[from:to] that changes the state. An optional call that
-// changes nothing may as well never take effect. Of equal calls, the earliest is used first.
-func (s *search[S]) tryOptional(at place, from, to int) {
-	s.trying = s.optional[from:to]
-	defer func() { s.trying = nil }()
-	for i := from; i < to && s.goesOn(); i++ {
-		parent, o := s.at(at), &s.optional[i]
-		if parent.used.has(i) || o.twin >= 0 && !parent.used.has(int(o.twin)) {
-			continue
-		}
-		step := s.carefulStep(&parent.state, o.call)
-		if step.legal && step.next.id != parent.state.id {
-			s.arrive(at.level, &visit[S]{
-				state: step.next, done: parent.done, idle: parent.idle, used: parent.used.with(i), hidden: parent.hidden,
-				parent: at, via: o.call,
-			})
-		}
-	}
-}
-
 func (s *search[S]) arrive(level int32, v *visit[S]) {
 	if level == s.end() {
 		s.final, s.isComplete = *v, true
@@ -266,13 +281,27 @@ func (s *search[S]) arrive(level int32, v *visit[S]) {
 	}
 	if level > s.deepest {
 		s.deepest, s.furthest = level, max(s.furthest, level)
-		s.tasks.advanced()
+		if s.odds == nil {
+			s.tasks.advanced()
+		}
+		s.runner.advanced(level, s.slots)
 	}
-	if !s.isSweeping {
+	switch {
+	case s.isSweeping:
+	case s.odds != nil && v.isDoubtful:
+		s.tasks.delay(at, widening, doubtfulDebt)
+	case s.odds != nil:
+		s.tasks.delay(at, widening, s.tasks.extraDebt)
+	case v.isDoubtful:
+		s.tasks.delay(at, guessing, doubtfulDebt)
+	default:
 		s.tasks.push(at, guessing)
 	}
 	const visitsPerCheck = 1024
 	if s.entered%visitsPerCheck == 1 {
+		if s.hashing == byState && len(s.known) < min(s.entered/visitsPerKnown, mostKnown) {
+			s.remember(2 * len(s.known))
+		}
 		s.checkMemory()
 	}
 }

@@ -1,8 +1,11 @@
 package orders
 
-import "slices"
+import (
+	"math/bits"
+	"slices"
+)
 
-const wordBits = 64
+const wordBits, bitsPerByte = 64, 8
 
 // A slotSet is a set of calls in progress, each of which has a slot of its own. Most histories need one word.
 type slotSet interface{ narrow | wide | widest }
@@ -30,6 +33,13 @@ func isSubset[S slotSet](part, whole *S) bool {
 	return true
 }
 
+func union[S slotSet](a, b *S) (both S) {
+	for i := range len(*a) {
+		both[i] = (*a)[i] | (*b)[i]
+	}
+	return both
+}
+
 func hashOf[S slotSet](set *S) (hash uint64) {
 	for i := range len(*set) {
 		hash = mix(hash, (*set)[i])
@@ -45,15 +55,48 @@ func (u *usedSet) has(i int) bool {
 	return u != nil && i/wordBits < len(u.words) && u.words[i/wordBits]&(1<<(i%wordBits)) != 0
 }
 
+func (u *usedSet) count() (calls int) {
+	for i := 0; u != nil && i < len(u.words); i++ {
+		calls += bits.OnesCount64(u.words[i])
+	}
+	return calls
+}
+
 func (u *usedSet) with(i int) *usedSet {
-	var words []uint64
-	if u != nil {
-		words = slices.Clone(u.words)
+	more := new(usedSet)
+	more.assign(u, i)
+	return more
+}
+
+// assign overwrites a set, which no stored visit may have yet, with another set and one more call.
+func (u *usedSet) assign(other *usedSet, i int) {
+	u.words = u.words[:0]
+	if other != nil {
+		u.words = append(u.words, other.words...)
 	}
-	if missing := i/wordBits + 1 - len(words); missing > 0 {
-		words = append(words, make([]uint64, missing)...)
+	for len(u.words) <= i/wordBits {
+		u.words = append(u.words, 0)
 	}
-	words[i/wordBits] |= 1 << (i % wordBits)
+	u.words[i/wordBits] |= 1 << (i % wordBits)
+}
+
+func (u *usedSet) intersection(other *usedSet) *usedSet {
+	if other.isSubsetOf(u) {
+		return other
+	}
+	if u == nil {
+		return nil
+	}
+	words := slices.Clone(u.words[:min(len(u.words), len(other.words))])
+	for i := range words {
+		words[i] &= other.words[i]
+	}
+	for len(words) > 0 && words[len(words)-1] == 0 {
+		words = words[:len(words)-1]
+	}
+	if len(words) == 0 {
+		return nil
+	}
 	return &usedSet{words}
 }
 

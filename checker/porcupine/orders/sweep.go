@@ -7,8 +7,7 @@ const sweptLevels = 128
 
 // sweep tries all orders that begin with one of some visits, up to the level at which a dive is stuck. It returns the
 // visits that have come further, and none if no order has.
-func (s *search[S]) sweep(starts []start[S]) (further []start[S]) {
-	stuck := s.deepest
+func (s *search[S]) sweep(starts []start[S], stuck int32) (further []start[S]) {
 	rank := slices.MinFunc(starts, func(a, b start[S]) int { return int(a.level - b.level) }).level
 	s.isGuessing, s.isSweeping = false, true
 	s.begin(starts, s.horizonWithin(sweptLevels))
@@ -31,7 +30,7 @@ func (s *search[S]) sweep(starts []start[S]) (further []start[S]) {
 // sweepLevel continues each visit of a level, also those that it adds. Optional calls come last, so that a visit is
 // mostly there before those that it covers.
 func (s *search[S]) sweepLevel(rank int32) {
-	l, optional := s.levelAt(rank), s.invokedOptional(rank)
+	l, optional := s.levelAt(rank), s.latestOfKinds(rank)
 	for widened, tried := 0, 0; tried < len(l.visits) && s.goesOn(); {
 		isWidening := widened < len(l.visits)
 		if isWidening {
@@ -46,7 +45,7 @@ func (s *search[S]) sweepLevel(rank int32) {
 		case isWidening:
 			s.widen(s.current)
 		default:
-			s.tryOptional(s.current, 0, optional)
+			s.tryOptional(s.current, optional)
 		}
 	}
 }

@@ -14,6 +14,8 @@ type timeline struct {
 	certain []certainCall
 	// optional has the other calls, in the order of their invocations.
 	optional []optionalCall
+	// twins has the positions of the optional calls, grouped by what they do.
+	twins [][]int32
 	// slots is about the most certain calls that are in progress at once.
 	slots int
 	// hasLate is set if any optional call is late.
@@ -33,8 +35,8 @@ type certainCall struct {
 type optionalCall struct {
 	from time.Duration
 	call int32
-	// twin is the position of the previous optional call that does the same, or -1.
-	twin int32
+	// kind is the position of the call's twins in timeline.twins, and earlierTwins is its own position among them.
+	kind, earlierTwins int32
 	// isLate is set for a call that is optional only for the search; see late.go.
 	isLate bool
 }
@@ -90,20 +92,17 @@ func sortByReturn(calls []certainCall) {
 const mostKinds = 256
 
 func (t *timeline) findTwins(areTwins func(a, b int) bool) {
-	var latest []int32 // the position of the latest call of each kind
+	t.twins = nil
 	for i := range t.optional {
 		o := &t.optional[i]
-		o.twin = -1
-		if areTwins == nil {
-			continue
+		kind := slices.IndexFunc(t.twins[:min(len(t.twins), mostKinds)], func(twins []int32) bool {
+			return areTwins != nil && areTwins(int(t.optional[twins[0]].call), int(o.call))
+		})
+		if kind < 0 {
+			kind, t.twins = len(t.twins), append(t.twins, nil)
 		}
-		kind := slices.IndexFunc(latest, func(other int32) bool { return areTwins(int(t.optional[other].call), int(o.call)) })
-		switch {
-		case kind >= 0:
-			o.twin, latest[kind] = latest[kind], int32(i)
-		case len(latest) < mostKinds:
-			latest = append(latest, int32(i))
-		}
+		o.kind, o.earlierTwins = int32(kind), int32(len(t.twins[kind]))
+		t.twins[kind] = append(t.twins[kind], int32(i))
 	}
 }
 

@@ -1,9 +1,7 @@
 package orders
 
 import (
-	"hash/maphash"
 	"math/bits"
-	"reflect"
 	"slices"
 )
 
@@ -25,15 +23,19 @@ type visit[S slotSet] struct {
 	// parent leads here with the call `via`. The first visit has the parent `nowhere`.
 	parent place
 	via    int32
+	// usedCount counts the optional calls that have taken effect. After a merge, `used` has only some of them.
+	usedCount int32
 	// sameBucket is the next visit in the bucket of level.buckets, plus one.
 	sameBucket int32
 	// isObsolete is set once another visit covers this one.
 	isObsolete bool
+	// isDoubtful is set if an earlier visit has the same done calls and state, and has used no more optional calls.
+	isDoubtful bool
 }
 
 // covers reports whether everything that can follow another visit with the same done calls and state can follow v too.
 func (v *visit[S]) covers(other *visit[S]) bool {
-	return isSubset(&other.idle, &v.idle) && v.used.isSubsetOf(other.used)
+	return v.usedCount <= other.usedCount && isSubset(&other.idle, &v.idle) && v.used.isSubsetOf(other.used)
 }
 
 // A place is where a visit is stored.
@@ -80,10 +82,12 @@ type visited[S slotSet] struct {
 	// stored counts the visits in the ring, and entered all that it has ever got.
 	stored, entered int
 
-	hashing       hashing
-	fingerprinter fingerprinter
-	misses        int
-	nextAudit     int // a value of entered
+	// candidate is the used set of a visit that is not stored yet. Most such visits never are, and need no set of their own.
+	candidate usedSet
+	hasMerged bool
+
+	misses    int
+	nextAudit int // a value of entered
 }
 
 // forget empties the ring, and makes room for at least some levels.
@@ -130,6 +134,9 @@ func (m *visited[S]) enter(rank int32, v *visit[S]) (_ place, isNew bool) {
 	} else if !m.enterBucket(l, v) {
 		return place{}, false
 	}
+	if v.used == &m.candidate {
+		v.used = &usedSet{slices.Clone(m.candidate.words)}
+	}
 	l.visits = append(l.visits, *v)
 	m.stored++
 	m.entered++
@@ -138,16 +145,23 @@ func (m *visited[S]) enter(rank int32, v *visit[S]) (_ place, isNew bool) {
 
 // isCovered reports whether an old visit covers a new one. If the new one covers the old one, that becomes obsolete.
 func (m *visited[S]) isCovered(v, old *visit[S]) bool {
-	if old.done != v.done || old.isObsolete {
-		return false
-	}
-	isCovered := old.covers(v)
-	if !isCovered && !v.covers(old) || !m.isSameState(&v.state, &old.state) {
+	m.runner.credit -= lookupWork
+	if old.done != v.done || old.isObsolete || !m.isSameState(&v.state, &old.state) {
 		return false
 	}
 	v.state = old.state // the steps from the old state may still be known
-	old.isObsolete = !isCovered
-	return isCovered
+	switch {
+	case old.covers(v):
+		return true
+	case v.covers(old):
+		old.isObsolete = true
+	case m.runner.strategy == merging:
+		v.merge(old)
+		old.isObsolete, m.hasMerged = true, true
+	case old.usedCount <= v.usedCount && isSubset(&v.idle, &old.idle):
+		v.isDoubtful = true
+	}
+	return false
 }
 
 func (m *visited[S]) isSameState(a, b *state) bool {
@@ -157,6 +171,7 @@ func (m *visited[S]) isSameState(a, b *state) bool {
 	if m.hashing == byState && a.hash != 0 && b.hash != 0 && a.hash != b.hash {
 		return false
 	}
+	m.runner.credit -= equalWork
 	if m.isEqual(a.value, b.value) {
 		return true
 	}
@@ -167,8 +182,7 @@ func (m *visited[S]) isSameState(a, b *state) bool {
 // enterBucket links a visit into its bucket, unless one there covers it. The caller then appends it to the level.
 func (m *visited[S]) enterBucket(l *level[S], v *visit[S]) (isNew bool) {
 	if m.hashing == notYet && m.misses > trialMisses+missesPerVisit*m.entered {
-		m.hashing = byState
-		m.fingerprinter = fingerprinter{seed: maphash.MakeSeed(), followsPointers: m.Equal != nil}
+		m.beginHashing()
 	}
 	if len(l.visits) >= len(l.buckets) || l.hashing != m.hashing {
 		m.fillBuckets(l)
@@ -205,14 +219,6 @@ func (m *visited[S]) bucketOf(l *level[S], v *visit[S]) *int32 {
 		hash = mix(hash, v.state.hash)
 	}
 	return &l.buckets[hash&uint64(len(l.buckets)-1)]
-}
-
-// hashOfState never returns 0.
-func (m *visited[S]) hashOfState(value any) uint64 {
-	if m.Hash != nil {
-		return max(1, m.Hash(value))
-	}
-	return max(1, m.fingerprinter.of(reflect.ValueOf(value), 0))
 }
 
 // audit gives up the fingerprints if they have hidden an equal state from a visit. The search could otherwise try

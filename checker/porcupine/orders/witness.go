@@ -26,6 +26,8 @@ const (
 	// witnessBytes and witnessSteps limit each search among the calls of a witness. A search that is longer would not
 	// leave a witness that anybody can read.
 	witnessBytes, witnessSteps = 64 << 20, 200_000
+	// witnessSetSize limits the sets of a nondeterministic model, whose steps take quadratic time.
+	witnessSetSize = 256
 	// maxShown is the most operations in an anomaly. A longer list explains nothing, and the drawing has all.
 	maxShown = 12
 	// maxTraced is the most steps that a run stores for a drawing.
@@ -43,6 +45,10 @@ type Witness struct {
 	Init           any
 	Earlier        int
 	HasOtherStarts bool
+	// IsMerged is set if Init comes from merged orders, so that perhaps no real order leads to it.
+	IsMerged bool
+	// OlderTimeouts counts the earlier calls with an unknown outcome that Calls lacks, although they could take effect there.
+	OlderTimeouts int
 	// Before is the state at the end of a longest order, in which the culprit is illegal.
 	Before any
 
@@ -94,8 +100,8 @@ func (p Problem) IsStale(w *Witness) bool {
 func (p Problem) refute(ctx context.Context, w *Witness, calls []Call, mostSteps int, changes map[int]bool) (refuted bool, steps int) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	part := Problem{Init: w.Init, Equal: p.Equal, Hash: p.Hash, Spans: spansOf(calls)}
-	part.isProbablyIllegal = true
+	part := Problem{Init: w.Init, Equal: p.Equal, Hash: p.Hash, HasSets: p.HasSets, Spans: spansOf(calls)}
+	part.strategy, part.isAlone = merging, true // only a refutation is of interest
 	var latest Upcoming
 	renumbered := func(yield func(any, int) bool) {
 		for state, i := range latest {
@@ -176,6 +182,9 @@ func (p Problem) askPorcupine(ctx context.Context, w *Witness) {
 			if next, step.Legal = p.Step(states.all[from], w.Calls[i].Call, nil); step.Legal {
 				step.To = states.number(next)
 			}
+			if len(p.alternatives(next)) > witnessSetSize {
+				cancel()
+			}
 			position = len(steps)
 			positions[at], steps = position, append(steps, step)
 		}
@@ -229,6 +238,8 @@ func (w Witness) Beginning(init string) string {
 	switch {
 	case w.Earlier == 0:
 		return fmt.Sprintf("The key begins in the state %s.", init)
+	case w.IsMerged:
+		return fmt.Sprintf("After %s, faultline cannot rule out the state %s. All other possible states fail too.", earlier, init)
 	case w.HasOtherStarts:
 		return fmt.Sprintf("After %s, the key can have been in the state %s. Their other orders fail too.", earlier, init)
 	}
@@ -237,8 +248,27 @@ func (w Witness) Beginning(init string) string {
 
 // Explain returns the sentences that follow one about the culprit. init describes Init.
 func (w Witness) Explain(init string) string {
-	if len(w.Calls) == 1 {
-		return w.Beginning(init)
+	text := w.Beginning(init)
+	if len(w.Calls) > 1 {
+		text = fmt.Sprintf("No order of %s fits the model. %s", phrase.Plural(len(w.Calls), "operation"), text)
 	}
-	return fmt.Sprintf("No order of %s fits the model. %s", phrase.Plural(len(w.Calls), "operation"), w.Beginning(init))
+	if w.Porcupine != checker.Invalid || w.IsMerged || w.OlderTimeouts > 0 {
+		text += " " + w.Proof()
+	}
+	return text
+}
+
+// Proof says what Porcupine has confirmed, and what only faultline's search has proved.
+func (w Witness) Proof() string {
+	const confirmed = "Porcupine confirms the violation from that state on."
+	switch {
+	case w.Porcupine != checker.Invalid:
+		return "This is faultline's own proof. Porcupine has reached a limit before it could confirm the violation."
+	case w.OlderTimeouts > 0:
+		return fmt.Sprintf("%s Faultline's own search has proved that no earlier order avoids it, even with the %s still open.",
+			confirmed, phrase.Plural(w.OlderTimeouts, "older timeout"))
+	case w.Earlier > 0:
+		return confirmed + " Faultline's own search has proved that no earlier order avoids it."
+	}
+	return confirmed
 }

@@ -93,7 +93,7 @@ func rowOf(op *porcupine.Operation) int {
 
 // origin returns the time of the operations that a report calls 0.
 func (r Recording) origin() int64 {
-	if !r.began.IsZero() {
+	if !r.began.IsZero() || r.Len() == 0 {
 		return 0
 	}
 	first := r.operations[0].Call

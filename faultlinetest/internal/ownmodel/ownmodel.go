@@ -4,7 +4,6 @@ package ownmodel
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -32,9 +31,6 @@ type Recording struct {
 
 // OfOperations returns the recording of a user of Porcupine.
 func OfOperations(model porcupine.Model, operations []porcupine.Operation) (Recording, error) {
-	if len(operations) == 0 {
-		return Recording{}, errors.New("the history has no operations")
-	}
 	for i := range operations {
 		if op := &operations[i]; op.Return < op.Call {
 			return Recording{}, fmt.Errorf("operation %d has the Return %d, which is before its Call %d; "+
@@ -104,20 +100,24 @@ func zeroOutput(all []*history.Given, name string) any {
 // Len returns the number of operations that the model gets.
 func (r Recording) Len() int { return len(r.operations) }
 
-// The limits of the search.
-const (
-	timeLimit   = time.Minute
-	memoryLimit = 4 << 30
-)
+// memoryLimit is that of the search.
+const memoryLimit = 4 << 30
 
 // Checked is a recording with its result.
 type Checked struct {
 	Recording
 	usermodel.GoResult
+
+	isOutOfTime bool
 }
 
 // Check checks whether the operations are linearizable. It ends at the first violation.
-func (r Recording) Check(ctx context.Context) Checked {
+func (r Recording) Check(ctx context.Context, timeLimit time.Duration) Checked {
+	if r.Len() == 0 { // Porcupine accepts an empty history too
+		return Checked{Recording: r}
+	}
 	limits := usermodel.GoOptions{Budget: checker.Budget{Time: timeLimit, Memory: memoryLimit}}
-	return Checked{r, r.model.Check(ctx, r.operations, limits)}
+	began := time.Now()
+	result := r.model.Check(ctx, r.operations, limits)
+	return Checked{r, result, timeLimit > 0 && time.Since(began) >= timeLimit}
 }
