@@ -61,7 +61,7 @@ func (s Subject) History(shape Shape) []porcupine.Operation {
 // simulate runs the clients. It returns their operations, and the indexes of the operations that timed out.
 func (s Subject) simulate(r *rand.Rand, shape Shape) (history []porcupine.Operation, timedOut []int) {
 	history = make([]porcupine.Operation, 0, shape.Operations)
-	apply := s.serve()
+	apply, arrived := s.service(shape), 0
 	clients := make([]*client, shape.Clients)
 	for id := range clients {
 		clients[id] = &client{id: id, nextEvent: pause(r)}
@@ -69,7 +69,8 @@ func (s Subject) simulate(r *rand.Rand, shape Shape) (history []porcupine.Operat
 	for len(clients) > 0 {
 		c := slices.MinFunc(clients, func(a, b *client) int { return cmp.Compare(a.nextEvent, b.nextEvent) })
 		switch {
-		case c.calling && r.Float64() < shape.Unknown:
+		case c.calling && shape.timesOut(arrived):
+			arrived++
 			op := history[c.index]
 			if r.IntN(2) == 0 {
 				apply(op.Input)
@@ -78,6 +79,7 @@ func (s Subject) simulate(r *rand.Rand, shape Shape) (history []porcupine.Operat
 			*c = client{id: shape.Clients + len(timedOut), nextEvent: op.Return + timeout, index: c.index}
 			timedOut = append(timedOut, c.index)
 		case c.calling:
+			arrived++
 			op := &history[c.index]
 			op.Output = apply(op.Input)
 			*c = client{id: c.id, nextEvent: op.Return + pause(r), last: *op}

@@ -17,14 +17,15 @@ type queueInput struct {
 }
 
 type queueOutput struct {
-	OK  bool // false if the queue was full or empty
-	Job int
+	OK      bool // false if the queue was full or empty
+	Job     int
+	Unknown bool
 }
 
 // queue is a bounded FIFO queue of unique jobs. Only later dequeues reveal the order of concurrent enqueues.
 func queue() Subject {
 	return Subject{
-		Name: "queue", Default: defaultShape(4),
+		Name: "queue", Default: defaultShape(4), UnknownOutput: queueOutput{Unknown: true},
 		Model: porcupine.Model{
 			Init:  func() any { return []int{} },
 			Step:  stepQueue,
@@ -46,9 +47,9 @@ func stepQueue(state, input, output any) (bool, any) {
 	case in.Enqueue && len(jobs) == queueCapacity, !in.Enqueue && len(jobs) == 0:
 		return !out.OK, state
 	case in.Enqueue:
-		return out.OK, append(slices.Clone(jobs), in.Job)
+		return out.Unknown || out.OK, append(slices.Clone(jobs), in.Job)
 	default:
-		return out.OK && out.Job == jobs[0], jobs[1:]
+		return out.Unknown || out.OK && out.Job == jobs[0], jobs[1:]
 	}
 }
 

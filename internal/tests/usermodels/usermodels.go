@@ -30,19 +30,21 @@ type Subject struct {
 // Shape describes a history.
 type Shape struct {
 	Operations, Clients int
-	// Unknown is the share of the operations that time out. Half of those take effect.
+	// Unknown is the share of the operations that time out, in bursts. Half of those take effect.
 	Unknown float64
 	// Wrong changes one output, between 30 % and 95 % of the history, so that the history is not linearizable.
 	Wrong bool
-	Seed  uint64
+	// Bug, if set, makes the service itself fail once.
+	Bug  Bug
+	Seed uint64
 }
 
 // IsPlain reports whether the model has one part and needs no Equal, so that model.New can express it.
 func (s Subject) IsPlain() bool { return s.Model.Partition == nil && s.Model.Equal == nil }
 
-// All returns all subjects. The search was tuned on the first six only.
+// All returns all subjects. The search was not tuned on the last three.
 func All() []Subject {
-	return []Subject{etcd(), keyValue(), stream(), tokenBucket(), queue(), bank(), leaseLock(), memberSet(), fileTree()}
+	return []Subject{etcd(), keyValue(), stream(), tokenBucket(), queue(), bank(), counters(), register(), leaseLock(), memberSet(), fileTree()}
 }
 
 // defaultShape returns the shape of the benchmarks. Subjects differ only in how many clients Porcupine can afford.
