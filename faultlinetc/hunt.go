@@ -3,6 +3,7 @@ package faultlinetc
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
@@ -11,12 +12,14 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/faultlinetest"
 	"github.com/faultline-dev/faultline/internal/base/gotest"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/hunt"
+	"github.com/faultline-dev/faultline/reports/render"
 )
 
 // Hunt searches your code for bugs, as `faultline hunt --client` does, and logs what that command prints. It fails the
 // test whenever the command would fail: for a bug, for a design limitation that breaks the promise, and for a search
-// that has tested too little.
+// that has tested too little. With `go test -v`, it prints its progress.
 //
 // For a [Lock] or a [Cache], Hunt tries each fault at each request. It also restarts the servers and cuts the links
 // between them, and cuts the power of those that were started with [WithDisk]. That can lose their data, and changes
@@ -26,12 +29,18 @@ import (
 // No other test may use the containers meanwhile. Do not call [Adopt] for them.
 func Hunt(tb testing.TB, p Program, stores ...Store) faultline.Hunt {
 	tb.Helper()
+	progress := func(text string) {
+		if testing.Verbose() { // otherwise the progress would only show afterwards, and bury a failure
+			fmt.Fprintln(tb.Output(), inGoTerms(text))
+		}
+	}
+	progress("preparing the containers; the first hunt of a lock or cache builds faultline's agent, which can take minutes")
 	s := newSetup(tb, p, stores)
 	defer s.release()
 	seed := gotest.Seed(tb)
 	repeat := gotest.CommandWithSeed(tb, seed)
 	test, lab := s.complete(tb, faultline.Test{}).WithSeed(seed), s.lab()
-	lab.Folder, lab.Program = gotest.Folder(tb), repeat+" #"
+	lab.Folder, lab.Program, lab.Log = gotest.Folder(tb), repeat+" #", progress
 	ctx, cancel := beforeTimeout(tb)
 	defer cancel()
 	result, err := lab.Hunt(ctx, test, s.hunting())
@@ -40,7 +49,7 @@ func Hunt(tb testing.TB, p Program, stores ...Store) faultline.Hunt {
 		result, err = lab.Hunt(ctx, test, s.hunting())
 	}
 	if err != nil {
-		tb.Fatalf("faultlinetc: %s\nRepeat: %s", withoutFlags(err.Error()), repeat)
+		tb.Fatalf("faultlinetc: %s\nRepeat: %s", inGoTerms(err.Error()), repeat)
 	}
 	for i := range result.Findings {
 		result.Findings[i].Command = repeat
@@ -86,13 +95,14 @@ func (s *setup) hunting() faultline.Hunting {
 // reportHunt passes or fails the test.
 func reportHunt(tb testing.TB, result faultline.Hunt, repeat string) {
 	tb.Helper()
-	var printed, text strings.Builder
-	must(tb, result.WriteText(&printed))
+	var text strings.Builder
+	screen := render.Log()
+	screen.Reword = inGoTerms
 	passed := result.Conclusion.ExitCode == 0
-	for line := range strings.Lines(printed.String()) {
+	for line := range strings.Lines(result.Text(screen)) {
 		isDeleted := passed && !gotest.KeepsPasses() && strings.Contains(line, ": "+result.Folder)
 		if !isDeleted {
-			text.WriteString(withoutFlags(line))
+			text.WriteString(line)
 		}
 	}
 	if passed {
@@ -103,18 +113,33 @@ func reportHunt(tb testing.TB, result faultline.Hunt, repeat string) {
 }
 
 var (
-	knownFlag  = regexp.MustCompile(`add --known '?([^'\n]+)'?`)
-	optionFlag = regexp.MustCompile(`--opt ([\w.-]*\w)`)
+	knownFlag   = regexp.MustCompile(`add --known '?([^'\n]+)'?`)
+	ignoredData = regexp.MustCompile(`ignored_data = \[(".*?")\]`)
+	// decorator matches a declaration in Python. Its group has the name in the other helpers.
+	decorator = regexp.MustCompile(`@faultline\.\S+, or "(\w+)" in the other helpers`)
 )
 
-// withoutFlags replaces the flags of the command in a message by the fields of a program.
-func withoutFlags(message string) string {
+// inGoTerms replaces the flags of the command in a message, and the declarations of other languages, by the fields
+// of a Program.
+func inGoTerms(message string) string {
 	message = knownFlag.ReplaceAllString(message, `set Limits.Known to "$1"`)
-	message = optionFlag.ReplaceAllString(message, `Options["$1"]`)
-	return strings.NewReplacer(
-		"--for", "Limits.For", "--known", "Limits.Known", "--ignore-known-bugs", "Limits.IgnoreKnownBugs",
+	message = ignoredData.ReplaceAllString(message, `IgnoredData: []string{$1}`)
+	message = decorator.ReplaceAllStringFunc(message, func(text string) string {
+		return "Operations." + phrase.Capital(decorator.FindStringSubmatch(text)[1])
+	})
+	message = strings.NewReplacer(
+		"raise Refused", "return ErrRefused", "renews: false", "Renews: false", `expiry = "none"`, `Expiry: "none"`,
 		"--resume continues the hunt.", "The time of the test is over; give it more with go test -timeout.",
 	).Replace(message)
+	fields := map[string]string{
+		"--for": "Limits.For", "--known": "Limits.Known", "--ignore-known-bugs": "Limits.IgnoreKnownBugs",
+		"--only": "Limits.Only", "--stage": "Limits.Stage", "--against": "Limits.Against", "--resume": "Limits.Resume",
+	}
+	for _, f := range new(faultline.Test).Fields() { // Hunt takes no Test
+		fields["--"+f.Name] = ""
+	}
+	fields["--opt"] = "Options"
+	return gotest.WithoutFlags(message, fields)
 }
 
 // Run lets the clients of a [Lock] or a [Cache] work once under the faults of test, as `faultline run --client` does. It

@@ -49,6 +49,8 @@ type Operations[T any] struct {
 	SetClock Operation[T]
 	// Invariant, if set, reports at the end of each run whether the state is right.
 	Invariant func(ctx context.Context, instance T, c Call) (bool, error)
+	// Options are those of the command's flag --opt, such as "timeout": "30s".
+	Options map[string]string
 	// Limits are optional, such as For, Known and Only.
 	Limits faultline.Hunting
 }
@@ -57,7 +59,7 @@ func (o Operations[T]) describe() (program, error) {
 	if o.Connect == nil || len(o.Operations)+len(o.Observers) == 0 {
 		return program{}, errors.New("the Operations need Connect and at least one operation")
 	}
-	return program{workload: appdata.Workload, limits: o.Limits, client: o.client}, nil
+	return program{workload: appdata.Workload, options: o.Options, limits: o.Limits, client: o.client}, nil
 }
 
 func (o Operations[T]) client(i instance) helper.Client {

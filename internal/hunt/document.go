@@ -30,6 +30,9 @@ func (s Summary) Brief(screen render.Screen) render.Document {
 	return s.view().text(screen)
 }
 
+// Text returns the summary with all its limits.
+func (s Summary) Text(screen render.Screen) string { return s.view().text(screen).Text(screen) }
+
 // WriteText writes the summary with all its limits, for the log of a test.
 func (s Summary) WriteText(w io.Writer) error {
 	return s.view().text(render.Log()).WriteText(w, render.Log())

@@ -40,7 +40,9 @@ func (h Hanging) lines(s Screen) []string { return s.hang(clean(h.Head), "", str
 // Advice is a sentence that may end with Flags. Text keeps it in one line, so that they can be copied.
 type Advice struct{ Text, Flags string }
 
-func (a Advice) lines(Screen) []string { return []string{clean(join(" ", a.Text, a.Flags))} }
+func (a Advice) lines(s Screen) []string {
+	return []string{clean(s.reworded(join(" ", a.Text, a.Flags)))}
+}
 
 func (a Advice) markdown() string { return escapeMarkdown(join(" ", a.Text, a.Flags)) }
 

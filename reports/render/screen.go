@@ -16,6 +16,8 @@ type Screen struct {
 	Color bool
 	// Piped keeps a verdict and a command in one line each, so that programs can find them.
 	Piped bool
+	// Reword, if not nil, changes each sentence before it is wrapped. Commands, paths and code stay as they are.
+	Reword func(string) string
 
 	indent   int
 	isEnding bool
@@ -49,6 +51,7 @@ func (s Screen) room() int { return s.Width - 1 - s.indent }
 
 // hang returns a text after a head, and indents its further lines as far. The head must be clean.
 func (s Screen) hang(head string, t Tone, text string) []string {
+	text = s.reworded(text)
 	lines := []string{clean(text)}
 	if s.Width > 0 {
 		lines = wrap(text, max(narrowestText, min(sentenceWidth-s.indent, s.room())-width(head)))
@@ -58,6 +61,13 @@ func (s Screen) hang(head string, t Tone, text string) []string {
 		head = spaces(width(head))
 	}
 	return lines
+}
+
+func (s Screen) reworded(text string) string {
+	if s.Reword == nil {
+		return text
+	}
+	return s.Reword(text)
 }
 
 // unbroken returns the screen for a text that programs read.

@@ -70,7 +70,10 @@ const (
 )
 
 func (t Table) lines(s Screen) (all []string) {
-	rows := t.Rows
+	var rows [][]Cell
+	for _, row := range t.Rows {
+		rows = append(rows, s.rewordedCells(row))
+	}
 	if t.Head != nil && rows != nil && !t.Unbroken {
 		rows = slices.Concat([][]Cell{Cells(t.Head...)}, rows)
 	}
@@ -91,6 +94,14 @@ func (t Table) lines(s Screen) (all []string) {
 		}
 	}
 	return all
+}
+
+func (s Screen) rewordedCells(cells []Cell) []Cell {
+	cells = slices.Clone(cells)
+	for i, c := range cells {
+		cells[i].Text, cells[i].Notes = s.reworded(c.Text), s.rewordedCells(c.Notes)
+	}
+	return cells
 }
 
 // withoutNotes takes the notes from the cells, and returns those of each row as paragraphs.
