@@ -12,6 +12,8 @@ import (
 const (
 	// AnyRequest as Request or Reply matches all names.
 	AnyRequest = "*"
+	// Handshake as Reply matches the replies that a new connection gets before its first request.
+	Handshake = "handshake"
 	// InBackground as Op means heartbeats, pushes, and requests between two operations.
 	InBackground = "background"
 	// RivalDone means that another client has finished an operation on the same key.
@@ -31,6 +33,7 @@ const (
 	KillSender      = "kill-client"
 	PauseSender     = "pause-client"
 	CutSender       = "cut-client"
+	CancelCall      = "cancel"
 )
 
 // Requests stops single messages between the clients and the nodes. Each id is that of a step.
@@ -53,6 +56,9 @@ type Requests interface {
 func (t *Trigger) AtClient() bool { return t != nil && (t.Request != "" || t.Reply != "" || t.Holder) }
 
 func (t *Trigger) endsRequest() bool { return t != nil && (t.Rival != "" || t.Returned) }
+
+// AtHandshake reports whether the trigger fires at a reply in a handshake. It is false for nil.
+func (t *Trigger) AtHandshake() bool { return t != nil && t.Reply == Handshake }
 
 // NeedsRequests reports whether a run must see the requests of its clients.
 func (p Plan) NeedsRequests() bool {
@@ -95,7 +101,7 @@ func (s Step) checkRequests(f Fault) error {
 	case f.Requests && (!when.AtClient() || when.Delay != "" || len(s.Targets) > 0 || s.Arg == ""):
 		return fmt.Errorf("%s acts on one request of a client: use it in a schedule, without targets and delay, "+
 			`like {fault: "request:hold", when: {request: DEL, op: release}, for: 3s}`, f.Name)
-	case f.Requests && when.Holder && (s.Arg == HoldMessage || s.Arg == DelayMessage || s.Arg == LoseMessage):
+	case f.Requests && when.Holder && slices.Contains([]string{HoldMessage, DelayMessage, LoseMessage, CancelCall}, s.Arg):
 		return fmt.Errorf("when: %s needs request or reply, not holder", s.Spec())
 	case when.endsRequest():
 		return errors.New(`when: rival and returned belong in "until"`)

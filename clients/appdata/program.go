@@ -28,6 +28,8 @@ type Declaration struct {
 	Recovery, Clock string
 	// IgnoredData names the tables and kinds of keys that may differ from those of serial runs. * stands for any text.
 	IgnoredData []string
+	// Cancels is set if the caller of an operation can give up in the middle of it.
+	Cancels bool
 }
 
 // Observes reports whether an operation is an observer.

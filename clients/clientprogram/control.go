@@ -31,6 +31,17 @@ func (p *Pool) Pause(ctx context.Context, worker int) (resume func() error, err 
 	return program.Resume, program.Pause(ctx)
 }
 
+// Cancel lets the caller of a worker's present operation give up. The program still answers that operation.
+func (p *Pool) Cancel(ctx context.Context, worker int) error {
+	p.mu.Lock()
+	s := p.seats[worker]
+	p.mu.Unlock()
+	if s == nil || s.running.Load() == nil || !p.driver.Declaration().Cancels {
+		return errors.New(`only a running client program that declares "cancels" can give up an operation`)
+	}
+	return s.running.Load().Send(ctx, []byte(`{"cancel":true}`+"\n"))
+}
+
 // Kill ends the program of a worker, if it has one. Its next session starts a new one.
 func (p *Pool) Kill(worker int) error {
 	p.mu.Lock()

@@ -77,7 +77,7 @@ func (d *Driver) Declaration() appdata.Declaration {
 	g := d.found
 	return appdata.Declaration{
 		Operations: g.Operations, Observers: g.Observers, Retried: g.Retried, Ordered: g.Ordered,
-		HasSetup: g.Setup, HasInvariant: g.Invariant,
+		HasSetup: g.Setup, HasInvariant: g.Invariant, Cancels: g.Cancels,
 		Final: g.Final, AtLeastOnce: g.AtLeastOnce, Recovery: g.Recovery, Clock: g.Clock, IgnoredData: g.IgnoredData,
 	}
 }

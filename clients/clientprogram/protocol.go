@@ -65,7 +65,8 @@ type greeting struct {
 	TTLStep    float64  `json:"ttl_step"`  // its cache supports only multiples of these seconds
 	Staleness  float64  `json:"staleness"` // seconds for which its cache may return a replaced value
 	Library    string   `json:"library"`
-	Stacks     bool     `json:"stacks"` // it answers questions for its stack
+	Stacks     bool     `json:"stacks"`  // it answers questions for its stack
+	Cancels    bool     `json:"cancels"` // the caller of its operation can give up
 
 	// Custom is set if the program brings its own workload. Operations does not matter then.
 	Custom *declared.Declaration `json:"custom"`

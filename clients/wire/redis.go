@@ -159,7 +159,7 @@ func (r *redis) reply(v resp) Message {
 		r.subscribed, r.shardSubscribed = false, false
 	}
 	if c.plumbing {
-		return Message{}
+		return Message{Name: c.name}
 	}
 	return Message{Kind: Reply, ID: c.id, Text: v.show(c.secret), Lease: c.leaseIn(v)}
 }

@@ -88,3 +88,25 @@ func FuzzConversation(f *testing.F) {
 		parse(t, turns, whole)
 	})
 }
+
+func TestAHandshakeEndsWithTheFirstRequest(t *testing.T) {
+	messages, _ := parse(t, []turn{
+		client("*2\r\n$5\r\nHELLO\r\n$1\r\n2\r\n"), server("+OK\r\n"),
+		client("CLIENT SETINFO a b\r\n", "SELECT 1\r\n"), server("+OK\r\n", "+OK\r\n"),
+		client("GET k\r\n"), server(":1\r\n"), client("SELECT 2\r\n"), server("+OK\r\n"),
+	}, whole)
+	var got []string
+	for _, m := range messages {
+		if m.Handshake > 0 {
+			got = append(got, strconv.Itoa(m.Handshake), m.Name)
+		}
+	}
+	if strings.Join(got, " ") != "1 HELLO 2 CLIENT SETINFO" {
+		t.Errorf("got %q", got)
+	}
+	for _, driver := range []string{"kazoo", "pgx"} {
+		if messages, _ := parse(t, recorded(t, driver), whole); messages[1].Handshake != 1 {
+			t.Errorf("%s: the first answer is %+v", driver, messages[1])
+		}
+	}
+}

@@ -37,6 +37,9 @@ type Message struct {
 	Whole string
 	// Heartbeat is set for a request that only keeps a session or connection alive.
 	Heartbeat bool
+	// Handshake is 1 for the server's first answer before the connection's first request, 2 for the next, and so on.
+	// Replies to a pipeline count as one answer. It is 0 for all other messages.
+	Handshake int
 	// Independent is set for a request that later ones on its connection may overtake, such as a call of gRPC.
 	Independent bool
 	Lease       Lease
@@ -70,6 +73,10 @@ type parser interface {
 // A Conversation follows one connection. The zero value is ready. It is not safe for concurrent use.
 type Conversation struct {
 	parser parser
+	// answers counts those in the handshake. asked is set if the client has sent the latest message, and
+	// established from its first request on.
+	answers            int
+	asked, established bool
 }
 
 // Next returns the message at the start of b, which has the bytes that no earlier message has covered.
@@ -97,7 +104,19 @@ func (c *Conversation) Next(from Side, b []byte) Message {
 	if m.Kind == Request && m.Access.Shape == "" {
 		m.Access.Shape = m.Name
 	}
+	if m.Size > 0 && !c.established {
+		c.followHandshake(from, &m)
+	}
 	return m
+}
+
+// followHandshake sets Message.Handshake.
+func (c *Conversation) followHandshake(from Side, m *Message) {
+	if from == Server && c.asked && m.Kind == Plumbing {
+		c.answers++
+		m.Handshake = c.answers
+	}
+	c.asked, c.established = from == Client, m.Kind == Request
 }
 
 // Pause says that the client has stopped within a message. If the server could act on the bytes so far, the next call

@@ -104,3 +104,32 @@ func TestIntegrationHuntLock(t *testing.T) {
 		t.Errorf("the failure is:%s", log.text)
 	}
 }
+
+// Both versions survive lost requests, since the driver repeats them. Only one removes its mark after a cancellation.
+func TestIntegrationACallerGivesUp(t *testing.T) {
+	store := redisStore(t)
+	type operations = map[string]faultlinetc.Operation[*driver.Client]
+	for want, forCleanup := range map[string]func(context.Context) context.Context{
+		"a caller gives up safe": context.WithoutCancel,
+		"a caller gives up bug":  func(ctx context.Context) context.Context { return ctx },
+	} {
+		log := &errorLog{TB: t}
+		faultlinetc.Hunt(log, faultlinetc.Operations[*driver.Client]{
+			Connect: func(_ context.Context, servers faultlinetc.Servers) (*driver.Client, error) {
+				return driver.NewClient(&driver.Options{Addr: servers["redis"].Address}), nil
+			},
+			Operations: operations{"work": func(ctx context.Context, db *driver.Client, c faultlinetc.Call) (any, error) {
+				defer db.Del(forCleanup(ctx), c.Key+"busy")
+				return nil, db.MSet(ctx, c.Key+"busy", 1, c.Key, c.Value).Err()
+			}},
+			Observers: operations{"state": func(ctx context.Context, db *driver.Client, c faultlinetc.Call) (any, error) {
+				return db.MGet(ctx, c.Key+"busy", c.Key).Result()
+			}},
+			Limits: faultline.Hunting{Only: "work", Replays: -1},
+		}, store)
+		got := strings.Join(strings.Fields(log.text), " ") // both fail, since a client that dies leaves its mark
+		if !strings.Contains(got, want) || !strings.Contains(got, "a request or reply is lost safe") {
+			t.Errorf("the failure lacks %q:%s", want, log.text)
+		}
+	}
+}

@@ -78,6 +78,7 @@ var table = map[string]fault{ //nolint:gochecknoglobals // a table
 	"request": {others: atRequest, variants: map[string]Set{
 		"hold":         atRequest,
 		"delay":        atRequest,
+		"cancel":       atRequest,
 		"lose":         atRequest,
 		"reset":        atRequest,
 		"kill-client":  atRequest | KillsClient,

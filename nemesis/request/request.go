@@ -24,6 +24,7 @@ func Fault() nemesis.Fault {
 			{Name: nemesis.PauseSender, Doc: "its client is paused (SIGSTOP)"},
 			{Name: nemesis.CutSender, Doc: "its client is cut off from all nodes, so that its session ends"},
 			{Name: nemesis.DelayMessage, Doc: "like hold, but other calls of gRPC overtake a request, so that its session lives on"},
+			{Name: nemesis.CancelCall, Doc: "like hold, and the caller gives up: the context of its operation ends"},
 		},
 		Color: "#d67195", Programs: true, Requests: true,
 		Start: start,

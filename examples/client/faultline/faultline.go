@@ -1193,7 +1193,7 @@ func ServeOn(ctx context.Context, from io.Reader, to io.Writer, client Client, o
 		return fmt.Errorf("start this program with: faultline run --client (%w)", err)
 	}
 	p := all[max(0, slices.IndexFunc(all, func(p program) bool { return slices.Contains(p.workloads, hello.Workload) }))]
-	p.first["keep"], p.first["connects"], p.first["stacks"] = true, true, true
+	p.first["keep"], p.first["connects"], p.first["stacks"], p.first["cancels"] = true, true, true, true
 	if err := out.answer(p.first); err != nil {
 		return err
 	}
@@ -1212,7 +1212,13 @@ func ServeOn(ctx context.Context, from io.Reader, to io.Writer, client Client, o
 
 // serve performs one operation after the other.
 func (p program) serve(ctx context.Context, in *bufio.Reader, out *output, timeout time.Duration) error {
-	for line, err := range requests(in, out) {
+	var latest atomic.Pointer[context.CancelFunc]
+	giveUp := func() {
+		if cancel := latest.Load(); cancel != nil {
+			(*cancel)()
+		}
+	}
+	for line, err := range requests(in, out, giveUp) {
 		id, f, r, malformed := parse(line)
 		if err = cmp.Or(err, malformed); err != nil {
 			return fmt.Errorf("cannot read the next operation: %w", err)
@@ -1222,6 +1228,7 @@ func (p program) serve(ctx context.Context, in *bufio.Reader, out *output, timeo
 			out.begin(f, r.Owner)
 		}
 		limited, cancel := context.WithTimeout(ctx, max(timeout, 2*r.Wait))
+		latest.Store(&cancel)
 		value, err := p.perform(limited, f, r)
 		cancel()
 		answer := message{"id": id, "type": "ok", "value": value}
@@ -1330,8 +1337,8 @@ func (o *output) report() {
 func (o *output) send(m message) { _ = o.to.Encode(m) }
 
 // requests yields faultline's operations until the input ends. Meanwhile it answers each question for a stack, with
-// the lines at which the loop's body waits for a store.
-func requests(in *bufio.Reader, out *output) iter.Seq2[json.RawMessage, error] {
+// the lines at which the loop's body waits for a store. It calls giveUp when faultline cancels the operation.
+func requests(in *bufio.Reader, out *output, giveUp func()) iter.Seq2[json.RawMessage, error] {
 	return func(yield func(json.RawMessage, error) bool) {
 		heading, _, _ := strings.Cut(string(debug.Stack()), "[")
 		operations, done := make(chan json.RawMessage), make(chan struct{})
@@ -1339,7 +1346,7 @@ func requests(in *bufio.Reader, out *output) iter.Seq2[json.RawMessage, error] {
 		var err error
 		go func() {
 			defer close(operations)
-			err = readRequests(in, operations, done, func(number int64) {
+			err = readRequests(in, operations, done, giveUp, func(number int64) {
 				out.tell(message{"stack": number, "frames": callersOfDriver(stackOf(heading))})
 			})
 		}()
@@ -1354,11 +1361,15 @@ func requests(in *bufio.Reader, out *output) iter.Seq2[json.RawMessage, error] {
 	}
 }
 
-func readRequests(in *bufio.Reader, to chan<- json.RawMessage, done <-chan struct{}, sendStack func(int64)) error {
+func readRequests(in *bufio.Reader, to chan<- json.RawMessage, done <-chan struct{}, giveUp func(), sendStack func(int64)) error {
 	for {
 		line, err := in.ReadBytes('\n')
 		if err != nil {
 			return err
+		}
+		if string(bytes.TrimSpace(line)) == `{"cancel":true}` {
+			giveUp()
+			continue
 		}
 		var question struct{ Stack int64 }
 		if bytes.Contains(line, []byte(`"stack"`)) && json.Unmarshal(line, &question) == nil && question.Stack != 0 {

@@ -23,6 +23,8 @@ const (
 	namesTried = 7
 	// moment is the duration of a fault of which only the beginning matters.
 	moment = 10 * time.Millisecond
+	// cancelTime is how long a message is held for a driver that ignores that its caller has given up.
+	cancelTime = 200 * time.Millisecond
 )
 
 // A faultCase is one or two faults at requests of a scenario. Without faults it is the scenario's baseline.
@@ -78,6 +80,9 @@ func (s *programSearch) variants() []variant {
 		if side == atHolder && (until == untilHolds || until == untilLeft) {
 			lasts = locks.Patience(s.workload.Lease) // a server may have made the lease longer
 		}
+		if action == nemesis.CancelCall {
+			lasts = cancelTime
+		}
 		if applies {
 			all = append(all, variant{fault: "request:" + action, side: side, until: until, words: words, lasts: cmp.Or(lasts, forRival)})
 		}
@@ -91,6 +96,8 @@ func (s *programSearch) variants() []variant {
 	add(true, nemesis.ResetConnection, atReply, "", "the reply to %s is lost in a reset")
 	add(true, nemesis.ResetConnection, atRequest, "", "%s is lost in a reset")
 	add(s.renews, nemesis.ResetConnection, atHolder, "", "A's connections are reset %s")
+	add(s.cancels, nemesis.CancelCall, atReply, untilReturned, "the caller gives up before the reply to %s arrives")
+	add(s.cancels, nemesis.CancelCall, atRequest, untilReturned, "the caller gives up before %s arrives")
 	add(true, nemesis.LoseMessage, atReply, untilReturned, "the reply to %s is lost")
 	add(true, nemesis.LoseMessage, atRequest, untilReturned, "%s is lost")
 	add(true, nemesis.HoldMessage, atRequest, untilReturned, "%s arrives after A has given up")
@@ -135,7 +142,7 @@ func (v variant) explored(s scenario.Scenario, m intercept.Entry) bool {
 func (v variant) fits(s scenario.Scenario, m intercept.Entry) bool {
 	delays := v.fault == "request:"+nemesis.DelayMessage
 	switch {
-	case delays && !m.Independent:
+	case delays && !m.Independent, v.fault == "request:"+nemesis.CancelCall && m.Op == nemesis.InBackground:
 		return false
 	case s.Behind: // it only adds what A does after an error, since each run costs a program and a lease
 		fails := delays || v.fault == "request:"+nemesis.ResetConnection
@@ -167,10 +174,11 @@ func (c faultCase) with(variants []variant, messages []intercept.Entry) (all []f
 	return all
 }
 
-// waits returns the number of the case's faults that last until a lease or a timeout has ended.
+// waits returns the number of the case's faults that last until a lease or a timeout has ended. A late handshake
+// does not count, so that it begins early. It can take longest, and would otherwise prolong the search.
 func (c faultCase) waits() (n int) {
 	for _, s := range c.injections {
-		if s.side != atHolder && (s.until == untilHolds || s.until == untilLeft || s.until == untilReturned) {
+		if s.side != atHolder && s.message.Name != nemesis.Handshake && (s.until == untilHolds || s.until == untilLeft || s.until == untilReturned) {
 			n++
 		}
 	}
@@ -228,6 +236,8 @@ func (c faultCase) String() string {
 		switch {
 		case s.side == atHolder:
 			name = "during its hold"
+		case m.Name == nemesis.Handshake:
+			name = fmt.Sprintf("step %d of the next handshake", m.Count)
 		case m.Op == nemesis.InBackground:
 			name += " in the background"
 		default:

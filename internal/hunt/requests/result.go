@@ -1,6 +1,7 @@
 package requests
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -179,7 +180,7 @@ func (s *programSearch) describe(a *attempt, folder *rundir.Folder, shown []find
 		if o.Guarantee != "" && o.Limitation == "" {
 			o.Operation = a.operationOf(o, t.ScenarioOutcome)
 			o.Scenario.Damage = search.DamageBy(a.Explored.LateWrite(a.schedule))
-			o.Scenario.Fix = fixFor(o.Guarantee, o.Anomaly, o.Operation)
+			o.Scenario.Fix = cmp.Or(a.fixOfFault(), fixFor(o.Guarantee, o.Anomaly, o.Operation))
 		}
 		if s.isLock() {
 			if err := s.explainLock(&o, a, folder, t); err != nil {
@@ -247,6 +248,17 @@ func (a *attempt) operationOf(o findings.Occurrence, outcome *rundir.ScenarioOut
 		return "the background"
 	}
 	return op
+}
+
+// fixOfFault says how to cope with the last fault of a case, or returns "" if that depends on the anomaly.
+func (c faultCase) fixOfFault() string {
+	switch {
+	case c.situation("") == callerGivesUp:
+		return search.FixAfterCancel
+	case len(c.injections) > 1 && c.injections[1].message.Name == nemesis.Handshake:
+		return "Close a connection whose handshake has failed or timed out. Its late replies would answer other requests."
+	}
+	return ""
 }
 
 // fixFor says how to avoid a bug that breaks a guarantee in an operation.

@@ -29,6 +29,7 @@ const (
 const (
 	withoutFaults  = "no faults"
 	requestsLost   = "requests are lost or delayed"
+	callerGivesUp  = "a caller gives up"
 	clientDies     = "a client dies"
 	holderStalls   = "a holder is slower than its lease"
 	clientPaused   = "a client is paused"
@@ -57,6 +58,9 @@ func (p program) stalled() string {
 
 func (s *programSearch) situations() []string {
 	all := []string{withoutFaults, requestsLost, clientDies, s.stalled(), s.restartKind().situation()}
+	if s.cancels {
+		all = slices.Insert(all, slices.Index(all, clientDies), callerGivesUp)
+	}
 	if s.isLock() && s.restartKind() == restart { // otherwise the restart loses as much
 		all = append(all, powerFails)
 	}
@@ -162,6 +166,8 @@ func (c faultCase) situation(p program) string {
 	switch strings.TrimPrefix(c.injections[len(c.injections)-1].fault, "request:") {
 	case nemesis.KillSender:
 		return clientDies
+	case nemesis.CancelCall:
+		return callerGivesUp
 	case nemesis.PauseSender, nemesis.CutSender:
 		return p.stalled()
 	}
@@ -176,7 +182,7 @@ func (c faultCase) mainFault() string {
 	return map[string]string{
 		requestsLost: "a lost or delayed request", clientDies: "the kill of a client", clientPaused: "the pause of a client",
 		serversRestart: "a restart of the servers", serversForget: "a restart of the servers",
-		powerFails: "a power cut", serversFail: "a fail-over",
+		powerFails: "a power cut", serversFail: "a fail-over", callerGivesUp: "a caller that gives up",
 	}[c.situation("")]
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/internal/explain/findings"
 	"github.com/faultline-dev/faultline/internal/hunt/requests/scenario"
 	"github.com/faultline-dev/faultline/internal/run/intercept"
+	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 	"github.com/faultline-dev/faultline/workloads"
@@ -141,5 +142,28 @@ func TestSituationAfterAFault(t *testing.T) {
 				t.Errorf("after %+v: %q, expected %q", f, got, want)
 			}
 		}
+	}
+}
+
+func TestOnlyAProgramThatCancelsHasACallerThatGivesUp(t *testing.T) {
+	for cancels, want := range map[bool]int{false: 0, true: 6} { // before and after each of three requests
+		s, _ := lockSearch()
+		s.cancels, s.usual["free"] = cancels, append(s.usual["free"], request(nemesis.InBackground, "PEXPIRE"))
+		got := slices.DeleteFunc(s.singles(s.attempts[:1]), func(c faultCase) bool { return c.situation(s.program) != callerGivesUp })
+		if len(got) != want || slices.Contains(s.situations(), callerGivesUp) != cancels {
+			t.Errorf("cancels: %t; got %v in %q", cancels, got, s.situations())
+		}
+	}
+}
+
+func TestEachAnswerOfAHandshakeIsLateAndLost(t *testing.T) {
+	s, _ := lockSearch()
+	baseline := s.attempts[0]
+	baseline.scenario.Reconnects, baseline.HandshakeAnswers = true, 2
+	cases := s.handshakes([]*attempt{baseline})
+	const want = `{scenario: free, steps: [{fault: "request:reset", when: {request: "SET", op: acquire}, for: 10ms}, ` +
+		`{fault: "request:hold", when: {reply: "handshake", op: acquire, count: 2}, until: {returned: true}, for: 6s}]}`
+	if len(cases) != 4 || cases[2].plan() != want {
+		t.Errorf("got %v", cases)
 	}
 }

@@ -56,6 +56,7 @@ type programSearch struct {
 	timeout  time.Duration // of an operation
 	began    time.Duration // in the time of the hunt
 	renews   bool
+	cancels  bool                // the caller of the program's operations can give up
 	noHits   bool                // see Report
 	pools    []*scenariorun.Pool // by worker
 	// stopStarting ends the start of the pools' programs in the background.
@@ -94,7 +95,10 @@ func Search(ctx context.Context, core *search.Core, j job.Job, o Options) (_ *Re
 	}
 	defer func() { err = errors.Join(err, s.replacePrograms(), s.cluster.Close(ctx)) }()
 	s.workload, s.servers = s.cluster.Settings().Workload, s.cluster.About()
-	s.program = program(s.workload.Name)
+	s.program, s.cancels = program(s.workload.Name), j.Driver().Declaration().Cancels
+	if !s.cancels {
+		s.omitted = append(s.omitted, "a caller that gives up, since the program cannot cancel an operation")
+	}
 	s.began = core.Elapsed()
 	if err := core.Add(search.Entry{Repeat: Name}); err != nil {
 		return nil, err
@@ -125,8 +129,12 @@ func (s *programSearch) tryFaults(ctx context.Context, baselines []*attempt) err
 	if err := errors.Join(s.require(basic), s.adopt(basic)); err != nil {
 		return err
 	}
-	if err := s.trySingles(ctx, singles); err != nil {
+	handshakes := s.add(afterFaults, s.handshakes(baselines))
+	if err := s.trySingles(ctx, slices.Concat(singles, handshakes)); err != nil {
 		return err
+	}
+	if !slices.ContainsFunc(handshakes, func(a *attempt) bool { return a.outcome().Decided() }) {
+		s.omitted = append(s.omitted, "a late or lost reply in the handshake of a connection")
 	}
 	hasBug := s.core.Record.Bugs() > 0
 	if s.Waits != nil && s.startup <= lightStartup && !hasBug {

@@ -15,6 +15,7 @@ const (
 	noSwitch bound = iota
 	oneSwitch
 	oneLoss
+	oneCancel
 	oneExpiry
 	oneKill
 	// similarState has the schedules of the bounds above, from the states that look like one of theirs.
@@ -32,7 +33,7 @@ func (b bound) required() bool { return b <= oneKill }
 
 func (b bound) String() string {
 	return [...]string{
-		"no switch", "one switch", "one lost request or reply", "one expiry", "one kill",
+		"no switch", "one switch", "one lost request or reply", "one caller that gives up", "one expiry", "one kill",
 		"one switch or fault from a similar state", "a third client",
 		"one switch and a loss or an expiry", "two switches", "one switch and a kill",
 	}[b]
@@ -61,6 +62,8 @@ func boundOf(c operations.Case) (_ bound, wanted bool) {
 		return switchAndFault, true
 	case kills > 0:
 		return oneKill, true
+	case s.Cancels():
+		return oneCancel, true
 	case s.Count(interleave.Expire) > 0:
 		return oneExpiry, true
 	}
@@ -80,6 +83,7 @@ const (
 	serialRow  = "operations run one after the other"
 	overlapRow = "two operations overlap"
 	lossRow    = "a request or reply is lost"
+	cancelRow  = "a caller gives up"
 	expiryRow  = "a key expires between two requests"
 	killRow    = "a client dies"
 	// backgroundRow has no cases, and is shown only for programs that are in this situation.
@@ -88,7 +92,7 @@ const (
 
 // row returns the situation of the cases of a required bound.
 func (b bound) row() string {
-	return [...]string{serialRow, overlapRow, lossRow, expiryRow, killRow}[b]
+	return [...]string{serialRow, overlapRow, lossRow, cancelRow, expiryRow, killRow}[b]
 }
 
 // situation returns the row of a case, and what an anomaly in it needs.
@@ -101,6 +105,8 @@ func situation(c operations.Case) (row, needs string) {
 		row, needs = killRow, "a client that dies"
 	case s.Count(interleave.Expire) > 0:
 		row, needs = expiryRow, "a key that expires"
+	case s.Cancels():
+		row, needs = cancelRow, "a caller that gives up"
 	case s.Count(interleave.LoseReply) > 0:
 		row, needs = lossRow, "a lost reply"
 	case s.Count(interleave.LoseRequest) > 0:

@@ -16,6 +16,7 @@ func TestEachCaseHasOneBound(t *testing.T) {
 		"; f | f; switch at A SET 1":                                     oneSwitch,
 		"; f; lose-reply at A SET 1":                                     oneLoss,
 		"; f; expire k at A SET 1":                                       oneExpiry,
+		"; f; cancel-request at A SET 1":                                 oneCancel,
 		"; f; kill at A SET 1":                                           oneKill,
 		"; f | f; switch at A SET 1, kill at B SET 1":                    switchAndKill,
 		"; f | f; lose-request at A SET 1":                               switchAndFault,

@@ -107,6 +107,8 @@ func (w *world) Kill(client int) error {
 	return nil
 }
 
+func (*world) Cancel(context.Context, int) error { return errors.ErrUnsupported }
+
 func (w *world) Close() error {
 	w.later.Wait()
 	return nil

@@ -87,6 +87,9 @@ func (s *scheduleSearch) report(began time.Duration) *Report {
 	if s.Only != nil {
 		notTried("other operations and pairs than those of --only %s", strings.Join(s.Only, ","))
 	}
+	if !first.tester.Program.Cancels {
+		notTried("a caller that gives up, since the program cannot cancel an operation")
+	}
 	if s.survey.MoreStates {
 		notTried("further states that up to three operations can reach")
 	}
@@ -146,6 +149,6 @@ func (r Report) Reach() (work string, lines []string) {
 	}
 	const assumption = "Each client is an instance of its own, " +
 		"so races between the threads of one instance are not tested. " +
-		"Neither are timers."
+		"Neither are timers, nor faults in the handshake of a connection."
 	return work, slices.Concat(lines, r.Notes, []string{assumption})
 }

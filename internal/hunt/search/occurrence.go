@@ -157,6 +157,10 @@ func Message(line string) string {
 	return strings.Join(words[:min(messageWords, len(words))], " ")
 }
 
+// FixAfterCancel says how to avoid the bugs that show when a caller gives up.
+const FixAfterCancel = "A request can take effect after its caller has given up. Release what it may have claimed, with a " +
+	"context that has not ended. Read and drop its reply before the connection serves another call."
+
 // DamageBy returns the Damage of a scenario in which a request is to blame. It returns "" for no request.
 func DamageBy(request string) string {
 	if request == "" {

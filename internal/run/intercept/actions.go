@@ -28,7 +28,7 @@ func (x *Interceptor) Strike(ctx context.Context, id, action string) error {
 }
 
 func holds(action string) bool {
-	return action == nemesis.HoldMessage || action == nemesis.DelayMessage
+	return action == nemesis.HoldMessage || action == nemesis.DelayMessage || action == nemesis.CancelCall
 }
 
 // apply starts an action. undo is nil if it had no effect.
@@ -42,6 +42,8 @@ func (x *Interceptor) apply(ctx context.Context, t *trap, action string) (undo f
 	case nemesis.DelayMessage:
 		t.catch.SetAside()
 		then = t.catch.Deliver
+	case nemesis.CancelCall:
+		then, err = t.catch.Deliver, clients.Cancel(ctx, worker)
 	case nemesis.LoseMessage:
 		t.catch.Mute()
 		then = t.catch.Reset
@@ -75,6 +77,7 @@ func (x *Interceptor) announce(t *trap, action string) {
 	note := map[string]string{
 		nemesis.HoldMessage:     message + " is held",
 		nemesis.DelayMessage:    message + " is held",
+		nemesis.CancelCall:      message + " is held, and the caller gives up",
 		nemesis.LoseMessage:     message + " is lost",
 		nemesis.ResetConnection: message + " is lost in a reset",
 		nemesis.KillSender:      client + " is killed",

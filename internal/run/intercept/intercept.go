@@ -22,6 +22,8 @@ type Clients interface {
 	Gateway(worker int) *gateway.Gateway
 	Pause(ctx context.Context, worker int) (resume func() error, err error)
 	Kill(worker int) error
+	// Cancel lets the caller of the worker's operation give up.
+	Cancel(ctx context.Context, worker int) error
 }
 
 // Victim is the only worker that triggers watch in a scenario.
@@ -136,6 +138,9 @@ func (x *Interceptor) See(worker int, p *gateway.Passage) *gateway.Catch {
 func (x *Interceptor) see(worker int, p *gateway.Passage) *gateway.Catch {
 	if p.Kind == wire.Reply {
 		return x.seeReply(p)
+	}
+	if catch := x.seeHandshake(worker, p); catch != nil {
+		return catch
 	}
 	if p.Kind == wire.Plumbing && p.Text == "" {
 		return nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -119,6 +120,35 @@ func TestNoScenarioWaitsForAResetWithoutConnections(t *testing.T) {
 		err := x.Strike(t.Context(), "s", nemesis.ResetConnection)
 		if felt, _ := x.Struck("s"); err != nil || felt || x.Faults()[0].Active() {
 			t.Errorf("%+v, felt: %t, %v", x.Faults(), felt, err)
+		}
+	})
+}
+
+func TestALateHandshakeLastsUntilItsClientGoesOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		when, until := nemesis.Trigger{Reply: nemesis.Handshake, Op: "get", Count: 2}, nemesis.Trigger{Returned: true}
+		x := start(nemesis.Plan{Scenario: "miss", Steps: []nemesis.Step{{ID: "s", When: &when, Until: &until}}})
+		go func() { _, _, _ = x.Await(t.Context(), "s", when) }()
+		var ended atomic.Bool
+		go func() { ended.Store(x.AwaitEnd(t.Context(), "s", until) == nil) }()
+		stops := func(worker int, m wire.Message) bool {
+			defer synctest.Wait()
+			return x.See(worker, &gateway.Passage{Message: m}) != nil
+		}
+		synctest.Wait()
+		x.Begin(0, history.Event{F: "get"})
+		x.Begin(1, history.Event{F: "get"})
+		if stops(0, wire.Message{Handshake: 1}) || stops(1, wire.Message{Handshake: 1}) || !stops(0, wire.Message{Handshake: 2}) {
+			t.Fatal("the trigger has not stopped the second answer to A")
+		}
+		stops(1, wire.Message{Kind: wire.Request, Name: "SET"})
+		stops(0, wire.Message{Kind: wire.Request, Name: "PING", Heartbeat: true})
+		if ended.Load() {
+			t.Error("the fault has ended while A still waits")
+		}
+		stops(0, wire.Message{Kind: wire.Request, Name: "GET"})
+		if !ended.Load() {
+			t.Error("the fault goes on after A has stopped waiting")
 		}
 	})
 }

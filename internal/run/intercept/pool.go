@@ -2,6 +2,7 @@ package intercept
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -21,7 +22,8 @@ type Pool struct {
 	programs *clientprogram.Pool         // nil for built-in clients
 	requests atomic.Pointer[Interceptor] // of the current run, once its faults have begun
 	unique   atomic.Int64
-	running  atomic.Bool // see IsRunning
+	running  atomic.Bool  // see IsRunning
+	answers  atomic.Int64 // see HandshakeAnswers
 
 	mu       sync.Mutex
 	gateways map[int]*gateway.Gateway
@@ -41,6 +43,9 @@ func NewPool(driver *clientprogram.Driver) *Pool {
 // tap registers a worker's new gateway, and shows its messages to the interceptor of the current run.
 func (p *Pool) tap(worker int, g *gateway.Gateway) {
 	g.Tap = func(message *gateway.Passage) *gateway.Catch {
+		if position := int64(message.Handshake); position > p.answers.Load() {
+			p.answers.Store(position)
+		}
 		if x := p.requests.Load(); x != nil {
 			return x.See(worker, message)
 		}
@@ -50,6 +55,9 @@ func (p *Pool) tap(worker int, g *gateway.Gateway) {
 	defer p.mu.Unlock()
 	p.gateways[worker] = g
 }
+
+// HandshakeAnswers returns how many answers the longest handshake of the clients has had so far.
+func (p *Pool) HandshakeAnswers() int { return int(p.answers.Load()) }
 
 // Programs returns nil for built-in clients. p may be nil.
 func (p *Pool) Programs() *clientprogram.Pool {
@@ -136,6 +144,14 @@ func (p *Pool) Pause(ctx context.Context, worker int) (resume func() error, err 
 	}
 	release := p.Detain(worker)
 	return func() error { release(); return nil }, nil
+}
+
+// Cancel implements Clients.
+func (p *Pool) Cancel(ctx context.Context, worker int) error {
+	if p.programs == nil {
+		return errors.New("a built-in client cannot give up an operation; use request:hold with until: {returned: true}")
+	}
+	return p.programs.Cancel(ctx, worker)
 }
 
 // Kill implements Clients. A built-in client loses its connections for good.

@@ -36,11 +36,18 @@ const (
 	LoseRequest Action = "lose-request"
 	// LoseReply breaks the connection after the store has executed the request.
 	LoseReply Action = "lose-reply"
+	// CancelRequest lets the caller give up before the store gets the request. The request then arrives.
+	CancelRequest Action = "cancel-request"
+	// CancelReply lets the caller give up after the store has executed the request. The reply then arrives.
+	CancelReply Action = "cancel-reply"
 	// Kill ends the client before the store gets the request.
 	Kill Action = "kill"
 	// Expire lets a key expire just before the request arrives.
 	Expire Action = "expire"
 )
+
+// Cancels reports whether the action lets a caller give up.
+func (a Action) Cancels() bool { return a == CancelRequest || a == CancelReply }
 
 // holdCommit stands for a switch with AtCommit in the text of a schedule.
 const holdCommit = "hold-commit"
@@ -109,6 +116,9 @@ func (s Schedule) Count(actions ...Action) (n int) {
 	return n
 }
 
+// Cancels reports whether a caller gives up in the schedule.
+func (s Schedule) Cancels() bool { return s.Count(CancelRequest, CancelReply) > 0 }
+
 // Faults returns the number of decisions that are no switches.
 func (s Schedule) Faults() int { return len(s) - s.Count(Switch) }
 
@@ -145,7 +155,7 @@ func ParseSchedule(text string) (s Schedule, _ error) {
 		d, ok := parseDecision(strings.Fields(part))
 		if !ok {
 			return nil, fmt.Errorf(`%.80q is no decision; expected a text like "switch at A SET 1", `+
-				`with switch, hold-commit, lose-request, lose-reply, kill or "expire KEY"`, strings.TrimSpace(part))
+				`with switch, hold-commit, lose-request, lose-reply, cancel-request, cancel-reply, kill or "expire KEY"`, strings.TrimSpace(part))
 		}
 		s = append(s, d)
 	}
@@ -164,7 +174,7 @@ func parseDecision(words []string) (d Decision, ok bool) {
 		d.Action, d.AtCommit = Switch, true
 	case at == 2 && d.Action == Expire:
 		d.Key, keyErr = url.PathUnescape(words[1])
-	case at != 1 || !slices.Contains([]Action{Switch, LoseRequest, LoseReply, Kill}, d.Action):
+	case at != 1 || !slices.Contains([]Action{Switch, LoseRequest, LoseReply, CancelRequest, CancelReply, Kill}, d.Action):
 		return d, false
 	}
 	d.At.Client = slices.Index([]string{"A", "B", "C"}, words[at+1])

@@ -30,6 +30,10 @@ func (d Decision) WordsBeside(target int) string {
 		return request + " is lost"
 	case LoseReply:
 		return "the reply to " + request + " is lost"
+	case CancelRequest:
+		return "the caller gives up before " + request + " arrives"
+	case CancelReply:
+		return "the caller gives up before the reply to " + request + " arrives"
 	case Kill:
 		return fmt.Sprintf("%c is killed before %s arrives", client, request)
 	default:
@@ -40,9 +44,11 @@ func (d Decision) WordsBeside(target int) string {
 // Remark returns what a diagram says at a client's request that has got the action.
 func (a Action) Remark(client int) string {
 	return map[Action]string{
-		Switch:      "the request is held",
-		LoseRequest: "the request is lost in a reset",
-		LoseReply:   "the reply is lost in a reset",
-		Kill:        fmt.Sprintf("%c is killed", 'A'+client),
+		Switch:        "the request is held",
+		LoseRequest:   "the request is lost in a reset",
+		LoseReply:     "the reply is lost in a reset",
+		CancelRequest: "the caller gives up before the request arrives",
+		CancelReply:   "the caller gives up before the reply arrives",
+		Kill:          fmt.Sprintf("%c is killed", 'A'+client),
 	}[a]
 }

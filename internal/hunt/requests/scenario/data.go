@@ -47,7 +47,8 @@ func dataTable(workload string) []dataScenario {
 
 func dataScenarios(workload string) (all []Scenario) {
 	for _, s := range dataTable(workload) {
-		all = append(all, Scenario{Name: s.name, Doc: s.doc, Alone: s.ofB == "", Explored: true, play: s.run})
+		readsServer := s.before == "write" && s.ofA == "read" && s.ofB == "write" // so a reply that is mixed up shows
+		all = append(all, Scenario{Name: s.name, Doc: s.doc, Alone: s.ofB == "", Explored: true, Reconnects: readsServer, play: s.run})
 	}
 	return all
 }

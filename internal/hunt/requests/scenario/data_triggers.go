@@ -11,9 +11,16 @@ import (
 // This file implements the triggers "rival" and "returned" for a cache, a counter or a register. Schedules use
 // triggers for the faults that take real time, and for those of servers and of traffic in the background.
 
+// reconnectTries lets a driver first notice that its connection is broken, and only then open a new one.
+const reconnectTries = 3
+
 // followTriggers lets B act while a fault has stopped A, or else after A.
 func (d *dataPlay) followTriggers(ctx context.Context) error {
-	d.a.start(func() { d.do(ctx, d.a, d.ofA) })
+	d.a.start(func() {
+		for try := 1; !d.do(ctx, d.a, d.ofA) && d.awaitsHandshake() && try < reconnectTries; try++ {
+			_ = wait.Sleep(ctx, retryEvery)
+		}
+	})
 	if !d.oppose(ctx, d.ofB) {
 		if err := d.awaitNodes(ctx); err != nil {
 			return err

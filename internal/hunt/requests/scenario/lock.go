@@ -60,7 +60,7 @@ func lockScenarios(p checker.Promise, lease time.Duration) (all []Scenario) {
 	short, long := time.Duration(shortDelay*float64(lease)), time.Duration(longDelay*float64(lease))
 	scripts := []lockScript{
 		{Scenario: Scenario{Name: "free", Doc: "A takes a free lock", Holds: true}},
-		{Scenario: Scenario{Name: "contended", Doc: "A asks for a lock that B holds", Delay: short}, taken: true},
+		{Scenario: Scenario{Name: "contended", Doc: "A asks for a lock that B holds", Delay: short, Reconnects: true}, taken: true},
 		{
 			Scenario: Scenario{Name: "refused", Doc: "A asks for a lock that B keeps", Like: contended, Delay: long},
 			taken:    true, insists: true,
@@ -108,7 +108,7 @@ func lockScenarios(p checker.Promise, lease time.Duration) (all []Scenario) {
 // run other scripts, so they are searched again in the basic scenarios.
 func (s Scenario) withReaders(modes string) Scenario {
 	plain := s.Name
-	s.Name += "-" + modes
+	s.Name, s.Reconnects = s.Name+"-"+modes, false
 	if !slices.Contains([]string{"free-rw", "contended-rw", "free-rr"}, s.Name) {
 		s.Like, s.Holds, s.Delay = []string{plain, "free-rw", "contended-rw"}, false, 0
 	}
@@ -240,7 +240,8 @@ func (l *lockPlay) ask(ctx context.Context) bool {
 	}
 	for began := l.now(); !l.a.acquire(ctx, Key, waits); {
 		// In its second turn, A waits for the end of its own first lease.
-		if !l.script.Again || l.now() > began+l.leases(expiry) || wait.Sleep(ctx, retryEvery) != nil {
+		retries := l.script.Again || l.a.unsure.Load() && l.awaitsHandshake()
+		if !retries || l.now() > began+l.leases(expiry) || wait.Sleep(ctx, retryEvery) != nil {
 			return false
 		}
 	}
@@ -411,7 +412,7 @@ func (l *lockPlay) react(ctx context.Context, answered map[string]bool) {
 			if l.contend(ctx, fresh) {
 				l.requests.Finish(id)
 			}
-		case f.Step.Arg == nemesis.LoseMessage, l.keeping.Load():
+		case f.Step.Arg == nemesis.LoseMessage, f.Step.When.AtHandshake(), l.keeping.Load():
 			l.contend(ctx, fresh)
 		}
 	}

@@ -63,6 +63,8 @@ type Scenario struct {
 	Alone bool
 	// Explored is set if a schedule of decisions can interleave its requests.
 	Explored bool
+	// Reconnects is set if a search injects faults into the handshakes of A here.
+	Reconnects bool
 	// Nests is set if A takes its lock again while it holds it.
 	Nests bool
 	// Lengthy is set if it lasts for more than half a minute. It gets no faults, and can play beside the others.
@@ -280,6 +282,12 @@ func (p *play) lastFaultEnd() (end time.Duration, active bool) {
 		}
 	}
 	return end, false
+}
+
+// awaitsHandshake reports whether a fault still waits for A to open a new connection. A then repeats a failed
+// operation.
+func (p *play) awaitsHandshake() bool {
+	return slices.ContainsFunc(p.requests.Faults(), func(f intercept.Fault) bool { return f.Step.When.AtHandshake() && !f.Fired })
 }
 
 // awaitNodes waits for the nodes, if they had a fault.

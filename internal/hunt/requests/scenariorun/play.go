@@ -28,6 +28,8 @@ type Played struct {
 
 	// Startup is how long the client programs took to start.
 	Startup time.Duration
+	// HandshakeAnswers is how many answers the longest handshake of the programs has had.
+	HandshakeAnswers int
 }
 
 // Play performs a job whose schedule names a scenario, and stores the run in a new folder in runs. The job may differ
@@ -55,6 +57,6 @@ func (c *Cluster) Play(ctx context.Context, j job.Job, runs string, o RunOptions
 	}
 	played.Startup = c.startPrograms(ctx, o.Clients)
 	played.Results, err = c.Run(ctx, t)
-	played.Observations = p.observed
+	played.Observations, played.HandshakeAnswers = p.observed, o.Clients.HandshakeAnswers()
 	return played, err
 }

@@ -85,6 +85,11 @@ func (t *Tester) finalCalls(s Scenario, m *callMaker) []serial.Call {
 			all = append(all, m.byC(serial.Later, t.Program.Observers...)...)
 		}
 	}
+	if s.Again && s.B == "" {
+		for _, f := range slices.Concat(t.Program.Observers, t.repeatedAfter(s)) {
+			all = append(all, m.next(serial.Later, serial.A, f))
+		}
+	}
 	return all
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/serial"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/intercept/gate"
 	"github.com/faultline-dev/faultline/internal/run/interleave"
 )
@@ -84,6 +85,8 @@ func (a Attempt) Fix() string {
 	switch {
 	case a.Anomaly == serial.MissingExpiry:
 		return "Give the key its expiry in the same step that can create it: with SET … EX, in MULTI, or in a script."
+	case a.Schedule.Cancels():
+		return search.FixAfterCancel
 	case a.Anomaly == serial.PartialOperation && a.Scenario.Recovers:
 		return "Hours later, the work is still half done. Hand out again what a failed worker has claimed. " +
 			"If a timer does that, declare its function as the recovery."

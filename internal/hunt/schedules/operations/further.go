@@ -1,8 +1,10 @@
 package operations
 
 import (
+	"context"
 	"slices"
 
+	"github.com/faultline-dev/faultline/checker/serial"
 	"github.com/faultline-dev/faultline/internal/run/intercept/gate"
 	"github.com/faultline-dev/faultline/internal/run/interleave"
 )
@@ -86,4 +88,33 @@ func (t *Tester) WithThirdClient(a Attempt) (retries, others []Case) {
 		}
 	}
 	return retries, others
+}
+
+// followCancel searches on from an attempt of A alone that has passed. To an attempt without a fault, it adds the
+// decisions at which the caller can give up. If the caller has given up, it plays the case again with further calls,
+// and returns that attempt if it shows an anomaly.
+func (t *Tester) followCancel(ctx context.Context, a Attempt) (Attempt, error) {
+	if len(a.Schedule) == 0 {
+		first, err := t.attempt(ctx, a.Case, pace{offersCancel: true})
+		for _, d := range first.Trace.Options {
+			if d.Action.Cancels() {
+				a.Trace.Options = append(a.Trace.Options, d)
+			}
+		}
+		return a, err
+	}
+	if !a.Schedule.Cancels() || a.Unreached {
+		return a, nil
+	}
+	longer := a.Case
+	longer.Scenario.Again = true
+	again, err := t.tryOnce(ctx, longer)
+	// Many drivers close the connection when a caller gives up. So A may fail later, but must not return wrong results.
+	failsLater := func(op serial.Op) bool {
+		return op.Role == serial.Later && op.Client == serial.A && op.Outcome == serial.Raised
+	}
+	if err != nil || again.Anomaly == "" || !again.Hangs && slices.ContainsFunc(again.played.ops, failsLater) {
+		return a, err
+	}
+	return again, nil
 }

@@ -19,6 +19,8 @@ type pace struct {
 	timeout time.Duration
 	// findsChange reads the stores before and after a single operation.
 	findsChange bool
+	// offersCancel lets the trace have the decisions at which the caller of A could give up.
+	offersCancel bool
 }
 
 // heldFactor is how many times its usual duration an operation can make the other one wait: once
@@ -50,6 +52,14 @@ type playback struct {
 // play resets the stores and plays a case. habits has an entry for each client, or is nil if the purpose is to learn
 // them. With errHangs, it returns the run up to the call that hangs.
 func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pace) (*playback, error) {
+	// A caller gives up in a new instance. So it also interrupts what a client sets up at its first call, and the
+	// reset has not deleted what the instance keeps in the stores, such as the key that shows that it is alive.
+	cancels := t.Program.Cancels && (pace.offersCancel || c.Schedule.Cancels())
+	if cancels {
+		if err := t.endProgram(interleave.A); err != nil {
+			return nil, err
+		}
+	}
 	r, err := t.begin(ctx)
 	if err != nil {
 		return nil, err
@@ -72,6 +82,9 @@ func (t *Tester) play(ctx context.Context, c Case, habits []gate.Habits, pace pa
 			setup.Clients[client].Usual = habits[client]
 			r.heldFor += heldFactor * habits[client].Duration
 		}
+	}
+	if cancels {
+		setup.Clients[interleave.A].Cancel = func() { r.fail(t.programs.Cancel(ctx, interleave.A)) }
 	}
 	began := time.Now()
 	p := &playback{Case: c, Played: t.gate.Play(ctx, setup, c.Schedule)}

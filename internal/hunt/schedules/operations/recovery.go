@@ -84,7 +84,7 @@ func (t *Tester) declarationFor(ctx context.Context, a Attempt) (string, error) 
 		return "If a job only stays claimed, and a timer of yours hands it out again, declare the timer's function: " +
 			"@faultline.recovery, or \"recovery\" in the other helpers.", nil
 	}
-	if !hasFault || a.Anomaly != serial.PartialOperation || t.hangers[faulted.F] {
+	if !hasFault || a.Anomaly != serial.PartialOperation || t.hangers[faulted.F] || a.Schedule.Cancels() {
 		return "", nil
 	}
 	declared, known := t.Program, t.scenarios

@@ -24,7 +24,7 @@ type Scenario struct {
 	// TwoKeys gives B's operation a key of its own, as if it served another user. The observers get both keys.
 	TwoKeys bool
 	// Again lets C perform each operation once more in the end, each followed by the observers. First, if not "", is
-	// the operation with which C begins.
+	// the operation with which C begins. If A has run alone, it then calls the observers and each operation too.
 	Again bool
 	First string
 	// Recovers lets the program recover before the observers.

@@ -41,6 +41,8 @@ type Instances interface {
 	Call(ctx context.Context, client int, c appdata.Call) (appdata.Answer, error)
 	// Kill ends the client's instance, if it has one. It may come in the middle of a call.
 	Kill(client int) error
+	// Cancel lets the caller of the client's present call give up. It needs Declaration.Cancels.
+	Cancel(ctx context.Context, client int) error
 	Close() error
 	// Trace says whether the gate learns the origins of requests.
 	Trace(on bool)

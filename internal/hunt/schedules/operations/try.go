@@ -107,6 +107,9 @@ func (t *Tester) Try(ctx context.Context, c Case) (Attempt, error) {
 	if err != nil || !a.Passed() {
 		return a, err
 	}
+	if t.Program.Cancels && c.Scenario.B == "" && !c.Scenario.Again {
+		return t.followCancel(ctx, a)
+	}
 	a.Trace.Urgent = a.played.conflictingSwitches()
 	if len(c.Schedule) == 0 || c.Scenario.Again || a.Unreached || !t.comparesData(c) {
 		return a, nil

@@ -38,6 +38,8 @@ type Gate struct {
 	transcript []*Entry
 	calling    map[int]bool
 	gated      map[int]*client // the clients whose requests are held
+	// gaveUp has the clients whose caller has given up since Begin. They may clean up after their operation.
+	gaveUp map[int]bool
 	// background is set once a client has had traffic between its operations. lastTraffic is that of any client.
 	background  bool
 	lastTraffic time.Time
@@ -79,6 +81,8 @@ type batch struct {
 	requests []*Entry
 	catch    *gateway.Catch
 	origin   any
+	// lateReply holds its first reply while the caller gives up. It is nil for other actions than CancelReply.
+	lateReply *gateway.Catch
 	// action is "" while it is held.
 	action  interleave.Action
 	decided time.Time
@@ -99,7 +103,7 @@ func (b *batch) readOnly() bool {
 // inFlight reports whether its store has not answered it yet.
 func (b *batch) inFlight() bool {
 	switch b.action {
-	case interleave.Deliver:
+	case interleave.Deliver, interleave.CancelRequest, interleave.CancelReply:
 		return b.replies < len(b.requests)
 	case interleave.LoseReply:
 		return b.replies == 0
@@ -110,14 +114,16 @@ func (b *batch) inFlight() bool {
 
 // New returns a gate. stores has the name of the store at each address.
 func New(stores map[string]string) *Gate {
-	return &Gate{stores: stores, changed: make(chan struct{}, 1), calling: map[int]bool{}, gated: map[int]*client{}}
+	return &Gate{
+		stores: stores, changed: make(chan struct{}, 1), calling: map[int]bool{}, gated: map[int]*client{}, gaveUp: map[int]bool{},
+	}
 }
 
 // Begin starts a new transcript.
 func (g *Gate) Begin() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.began, g.transcript = time.Now(), nil
+	g.began, g.transcript, g.gaveUp = time.Now(), nil, map[int]bool{}
 }
 
 // Transcript returns the entries since Begin.
@@ -266,7 +272,7 @@ func (g *Gate) seeRequest(number int, p *gateway.Passage) *gateway.Catch {
 	}
 	c := g.gated[number]
 	if c == nil {
-		if !g.calling[number] {
+		if !g.calling[number] && !g.gaveUp[number] {
 			g.noteOutside(*e)
 		}
 		g.record(e)
@@ -305,6 +311,9 @@ func (g *Gate) seeReply(p *gateway.Passage) *gateway.Catch {
 	}
 	b.replies++
 	b.owner.active = time.Now()
+	if b.lateReply != nil && b.replies == 1 {
+		return b.lateReply
+	}
 	if b.action != interleave.LoseReply {
 		return nil
 	}
@@ -333,6 +342,10 @@ func (g *Gate) decide(b *batch, action interleave.Action) {
 	case interleave.LoseRequest:
 		b.catch.Reset()
 	case interleave.Kill: // the request ends with its client
+	case interleave.CancelRequest: // giveUp delivers it
+	case interleave.CancelReply:
+		b.lateReply = gateway.NewCatch()
+		b.catch.Deliver()
 	default:
 		b.catch.Deliver()
 	}

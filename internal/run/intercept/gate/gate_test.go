@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients/gateway"
@@ -213,5 +214,55 @@ func TestOnlyFaultsThatCanChangeTheDataAreOffered(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestAHeldMessageArrivesAfterItsCallerHasGivenUp(t *testing.T) {
+	for decision, want := range map[string]string{
+		"cancel-request at A SET 1": "canceled, executed, answered, cleaned up",
+		"cancel-reply at A SET 1":   "executed, canceled, answered, cleaned up",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			g := gate.New(nil)
+			tap := g.Tap(interleave.A)
+			events, canceled := make(chan string, 4), make(chan struct{})
+			request := func(command string) *gateway.Passage {
+				return &gateway.Passage{Message: wire.Message{Kind: wire.Request, Text: command, Access: wire.Access{Shape: command}}}
+			}
+			connection := func() {
+				p := request("SET")
+				<-tap(p).Decided()
+				events <- "executed"
+				p.Kind = wire.Reply
+				if held := tap(p); held != nil {
+					<-held.Decided()
+				}
+				events <- "answered"
+				time.Sleep(time.Millisecond)
+				tap(request("DEL"))
+				events <- "cleaned up"
+			}
+			client := gate.Client{
+				Perform: func() bool { go connection(); <-canceled; return true },
+				Cancel:  func() { events <- "canceled"; close(canceled) },
+			}
+			schedule, err := interleave.ParseSchedule(decision)
+			check(t, err)
+			played := g.Play(t.Context(), gate.Setup{Clients: []gate.Client{client}}, schedule)
+			close(events)
+			var got []string
+			for e := range events {
+				got = append(got, e)
+			}
+			if strings.Join(got, ", ") != want || !played.Followed || played.TimedOut || g.Background() {
+				t.Errorf("%s: got %q and %+v, background: %t", decision, got, played, g.Background())
+			}
+		})
+	}
+}
+
+func TestAClientThatCannotGiveUpFollowsNoSuchSchedule(t *testing.T) {
+	if _, played := play(t, "GET SET", "cancel-reply at A SET 1"); played.Followed {
+		t.Error("the schedule counts as followed")
 	}
 }

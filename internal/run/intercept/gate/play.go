@@ -27,6 +27,8 @@ type Client struct {
 	Perform func() (failed bool)
 	// Kill ends the program, so that Perform returns.
 	Kill func()
+	// Cancel lets the caller of the operation give up. If it is nil, no schedule can do that.
+	Cancel func()
 	// Usual is the operation when it runs alone.
 	Usual Habits
 }
@@ -152,7 +154,7 @@ func (g *Gate) Play(ctx context.Context, s Setup, schedule interleave.Schedule) 
 		played.TimedOut = played.TimedOut || c.timedOut
 		for _, b := range c.sent {
 			played.Steps[i] = append(played.Steps[i], b.step())
-			played.TimedOut = played.TimedOut || b.catch.Abandoned()
+			played.TimedOut = played.TimedOut || b.catch.Abandoned() && !b.action.Cancels()
 		}
 	}
 	return played
@@ -221,6 +223,12 @@ func (p *play) Faults(at interleave.Position) []interleave.Decision {
 	if writes {
 		all = append(all, interleave.Decision{Action: interleave.LoseReply, At: at})
 	}
+	if c.Cancel != nil && writes {
+		all = append(all, interleave.Decision{Action: interleave.CancelRequest, At: at})
+	}
+	if c.Cancel != nil {
+		all = append(all, interleave.Decision{Action: interleave.CancelReply, At: at})
+	}
 	if canOverlap {
 		all = append(all, interleave.Decision{Action: interleave.Switch, At: at, AtCommit: true})
 	}
@@ -264,8 +272,12 @@ func (p *play) Apply(d interleave.Decision) {
 		p.missed = true
 	}
 	c := p.clients[d.At.Client]
-	if p.step(c, d) && d.Action == interleave.Kill {
+	switch {
+	case !p.step(c, d):
+	case d.Action == interleave.Kill:
 		c.Kill()
+	case d.Action.Cancels():
+		p.giveUp(c)
 	}
 }
 
@@ -275,7 +287,7 @@ func (p *play) step(c *client, d interleave.Decision) bool {
 	defer p.mu.Unlock()
 	b := c.heldAt(d.At)
 	switch {
-	case b == nil:
+	case b == nil, d.Action.Cancels() && c.Cancel == nil:
 		p.missed = p.missed || d.Action != interleave.Deliver
 		return false
 	case d.Action == interleave.Switch:
