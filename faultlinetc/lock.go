@@ -77,8 +77,11 @@ func (l Lock[T]) client(i instance) helper.Client {
 		Connect: connecting(i, l.Connect, own),
 		Acquire: func(call context.Context, r helper.Request) (bool, error) {
 			ctx, returned := i.outlasting(call)
-			defer returned()
-			return l.Acquire(ctx, *own, holdOf(r))
+			granted, err := l.Acquire(ctx, *own, holdOf(r))
+			if !returned() && l.Renews && errors.Is(call.Err(), context.Canceled) {
+				r.Lost() // the renewals may end with ctx, and a caller that has given up knows that
+			}
+			return granted, err
 		},
 		Release: func(ctx context.Context, r helper.Request) error { return l.Release(ctx, *own, holdOf(r)) },
 	}

@@ -2,6 +2,7 @@ package faultlinetc
 
 import (
 	"context"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -65,6 +66,37 @@ func TestIncompleteProgramsAreRefused(t *testing.T) {
 	} {
 		if _, err := p.describe(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestACallerThatHasGivenUpDoesNotRelyOnRenewals(t *testing.T) {
+	began := make(chan struct{})
+	described, err := Lock[int64]{
+		Connect: connectNowhere, Renews: true,
+		Acquire: func(ctx context.Context, _ int64, _ Hold) (bool, error) {
+			close(began)
+			<-ctx.Done()
+			return true, nil
+		},
+		Release: func(context.Context, int64, Hold) error { return nil },
+	}.describe()
+	must(t, err)
+	in, send := io.Pipe()
+	go func() {
+		defer send.Close()
+		_, _ = io.WriteString(send, `{"timeout":30}`+"\n"+`{"id":1,"f":"acquire","key":"k","value":{"owner":"a"}}`+"\n")
+		select {
+		case <-began:
+			_, _ = io.WriteString(send, `{"cancel":true}`+"\n")
+		case <-t.Context().Done():
+		}
+	}()
+	var out strings.Builder
+	must(t, described.on(func(helper.Cluster) Servers { return nil }).Serve(t.Context(), in, &out))
+	for _, want := range []string{`"cancels":true`, `"id":1,"type":"ok"`, `{"lost":"a"}`} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("the answers lack %s:\n%s", want, &out)
 		}
 	}
 }
