@@ -10,7 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/tests/clienttest"
-	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformance"
+	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformancetest"
 )
 
 func kit() clienttest.Kit { return clienttest.Kit{System: System(), Unversioned: true} }
@@ -29,7 +29,7 @@ func TestIntegrationCassandra(t *testing.T) {
 			t.Errorf("the status does not show three nodes: %v\n%s", err, text)
 		}
 	}
-	conformance.Run(t, k)
+	conformancetest.Run(t, k)
 }
 
 // testExpiry tests that a lock expires, but not within its lease, and that its holder can then no

@@ -9,7 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/tests/clienttest"
-	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformance"
+	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformancetest"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -86,5 +86,5 @@ func TestIntegrationConformance(t *testing.T) {
 		}
 		return err
 	}
-	conformance.Run(t, clienttest.Kit{System: s, Nodes: 1, Unversioned: true, Options: given{"session": "4s"}})
+	conformancetest.Run(t, clienttest.Kit{System: s, Nodes: 1, Unversioned: true, Options: given{"session": "4s"}})
 }

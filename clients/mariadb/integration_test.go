@@ -13,7 +13,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/tests/clienttest"
-	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformance"
+	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformancetest"
 	"github.com/faultline-dev/faultline/internal/tests/dockertest"
 	"github.com/faultline-dev/faultline/options"
 )
@@ -27,7 +27,7 @@ func kit() clienttest.Kit {
 
 func TestOpen(t *testing.T) { clienttest.Open(t, kit()) }
 
-func TestIntegrationConformance(t *testing.T) { conformance.Run(t, kit()) }
+func TestIntegrationConformance(t *testing.T) { conformancetest.Run(t, kit()) }
 
 // server opens clients with different options at the same node.
 type server struct {

@@ -12,7 +12,7 @@ import (
 	"github.com/faultline-dev/faultline/clients/internal/framing"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/tests/clienttest"
-	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformance"
+	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformancetest"
 )
 
 func kit() clienttest.Kit {
@@ -21,7 +21,7 @@ func kit() clienttest.Kit {
 
 func TestOpen(t *testing.T) { clienttest.Open(t, kit()) }
 
-func TestIntegrationConformance(t *testing.T) { conformance.Run(t, kit()) }
+func TestIntegrationConformance(t *testing.T) { conformancetest.Run(t, kit()) }
 
 // delay is long, because a poll must end within twice this time on a busy machine.
 const delay = 3 * time.Second

@@ -5,7 +5,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients/paxos"
 	"github.com/faultline-dev/faultline/internal/tests/clienttest"
-	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformance"
+	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformancetest"
 )
 
 func kit() clienttest.Kit {
@@ -14,4 +14,4 @@ func kit() clienttest.Kit {
 
 func TestOpen(t *testing.T) { clienttest.Open(t, kit()) }
 
-func TestIntegrationConformance(t *testing.T) { conformance.Run(t, kit()) }
+func TestIntegrationConformance(t *testing.T) { conformancetest.Run(t, kit()) }

@@ -11,7 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/tests/clienttest"
-	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformance"
+	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformancetest"
 	"github.com/faultline-dev/faultline/internal/tests/dockertest"
 )
 
@@ -19,7 +19,7 @@ func kit() clienttest.Kit {
 	return clienttest.Kit{System: etcd.System()}
 }
 
-func TestIntegrationConformance(t *testing.T) { conformance.Run(t, kit()) }
+func TestIntegrationConformance(t *testing.T) { conformancetest.Run(t, kit()) }
 
 func TestIntegrationRegister(t *testing.T) {
 	c, opts := dockertest.Up(t, etcd.System(), 1, nil, "")

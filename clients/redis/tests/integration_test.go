@@ -15,7 +15,7 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/tests/clienttest"
-	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformance"
+	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformancetest"
 	"github.com/faultline-dev/faultline/internal/tests/dockertest"
 )
 
@@ -26,9 +26,9 @@ func kit(mode string, nodes int) clienttest.Kit {
 	}
 }
 
-func TestIntegrationConformanceSingle(t *testing.T) { conformance.Run(t, kit("single", 1)) }
+func TestIntegrationConformanceSingle(t *testing.T) { conformancetest.Run(t, kit("single", 1)) }
 
-func TestIntegrationConformanceSentinel(t *testing.T) { conformance.Run(t, kit("sentinel", 3)) }
+func TestIntegrationConformanceSentinel(t *testing.T) { conformancetest.Run(t, kit("sentinel", 3)) }
 
 // A reply names the server that answered, not the node at which the client started.
 func TestIntegrationReplyNamesTheServer(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients/zookeeper"
 	"github.com/faultline-dev/faultline/internal/tests/clienttest"
-	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformance"
+	"github.com/faultline-dev/faultline/internal/tests/clienttest/conformancetest"
 )
 
 func kit() clienttest.Kit {
@@ -18,4 +18,4 @@ func kit() clienttest.Kit {
 	}
 }
 
-func TestIntegrationConformance(t *testing.T) { conformance.Run(t, kit()) }
+func TestIntegrationConformance(t *testing.T) { conformancetest.Run(t, kit()) }

@@ -1,5 +1,5 @@
 // Package clienttest has fake servers and shared tests for the clients of real systems. It needs no container engine;
-// the tests that start containers are in the package conformance.
+// the tests that start containers are in the package conformancetest.
 package clienttest
 
 import (

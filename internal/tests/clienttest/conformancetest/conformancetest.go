@@ -1,7 +1,7 @@
-// Package conformance contains the tests that every client of a real system must pass. They verify
+// Package conformancetest contains the tests that every client of a real system must pass. They verify
 // that failed operations did not take effect, that acknowledged ones did, and that clients do not
 // flood a dead node with requests.
-package conformance
+package conformancetest
 
 import (
 	"context"
