@@ -37,6 +37,9 @@ type Environment struct {
 	// Adopted is true if the running nodes are containers that a Go test has started only for itself. Faultline
 	// may then cut their leader off before a run, to measure how long a fail-over takes.
 	Adopted bool
+	// Patient is true if each fault waits until the nodes and the clients have recovered from the one before. A Go test
+	// needs that, since it shares its machine with other tests.
+	Patient bool
 	// Targets, if set, is the environment to use instead of this one when the user passes --target.
 	Targets *Environment
 	// Find resolves a --target, such as statefulset/redis, to node names. It is set only in the

@@ -249,3 +249,16 @@ func (x *executor) begin(s *Step) {
 	defer x.mu.Unlock()
 	x.started[s.ID] = s.Done.Targets
 }
+
+// poll waits until a condition holds, and reports whether it did within the limit.
+func (x *executor) poll(ctx context.Context, limit time.Duration, holds func(context.Context) bool) bool {
+	rt := x.env.Runtime
+	ctx, cancel := rt.WithTimeout(ctx, limit)
+	defer cancel()
+	for !holds(ctx) {
+		if rt.Sleep(ctx, probePause) != nil {
+			return false
+		}
+	}
+	return true
+}

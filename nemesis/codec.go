@@ -100,7 +100,7 @@ func (p *Plan) UnmarshalJSON(b []byte) error {
 	if j.Format < 1 {
 		return errors.New(`cannot read a schedule: it has no "format", so faultline did not write it`)
 	}
-	*p = Plan{j.Format, j.Seed, time.Duration(j.Time), j.Steps, j.Scenario, j.Rounds, j.Leader, nil}
+	*p = Plan{j.Format, j.Seed, time.Duration(j.Time), j.Steps, j.Scenario, j.Rounds, j.Leader, nil, 0}
 	return nil
 }
 

@@ -74,8 +74,6 @@ func (x *executor) runDense(ctx context.Context, plan Plan) (Plan, error) {
 	return done, errors.Join(x.errs...)
 }
 
-func (p *densePlayer) now() time.Duration { return p.env.Runtime.Now() - p.base }
-
 // end returns when the current partition must have ended.
 func (p *densePlayer) end() time.Duration {
 	if p.partitions < LeastPartitions || p.changes < LeastChanges {
@@ -160,7 +158,7 @@ func (p *densePlayer) targets(ctx context.Context, m move, s Step) []string {
 // whether one has become the leader. The former leaders may go on claiming that role for a while.
 func (p *densePlayer) awaitSuccessor(ctx context.Context, cutOff, former []string) bool {
 	p.successor = ""
-	isElected := p.await(ctx, p.atMost(p.patience()), func(ctx context.Context) bool {
+	isElected := p.poll(ctx, p.atMost(p.patience()), func(ctx context.Context) bool {
 		leaders := p.env.Reactions.Leaders(ctx, cutOff...)
 		former = slices.DeleteFunc(former, func(node string) bool { return !slices.Contains(leaders, node) })
 		for _, node := range leaders {
@@ -172,7 +170,7 @@ func (p *densePlayer) awaitSuccessor(ctx context.Context, cutOff, former []strin
 	})
 	if isElected {
 		before := p.env.Reactions.ServedBy(p.successor)
-		p.await(ctx, p.atMost(p.pace.failover()), func(context.Context) bool {
+		p.poll(ctx, p.atMost(p.pace.failover()), func(context.Context) bool {
 			return p.env.Reactions.ServedBy(p.successor) >= before+servedEnough
 		})
 	}
@@ -183,7 +181,7 @@ func (p *densePlayer) awaitSuccessor(ctx context.Context, cutOff, former []strin
 func (p *densePlayer) awaitRecovery(ctx context.Context, limit time.Duration) {
 	p.successor = ""
 	late := p.env.Nodes()
-	p.await(ctx, limit, func(ctx context.Context) bool {
+	p.poll(ctx, limit, func(ctx context.Context) bool {
 		if len(p.env.Reactions.Leaders(ctx)) != 1 {
 			return false
 		}
@@ -192,17 +190,4 @@ func (p *densePlayer) awaitRecovery(ctx context.Context, limit time.Duration) {
 		}
 		return len(late) == 0
 	})
-}
-
-// await polls until a condition holds, and reports whether it did within the limit.
-func (p *densePlayer) await(ctx context.Context, limit time.Duration, holds func(context.Context) bool) bool {
-	rt := p.env.Runtime
-	ctx, cancel := rt.WithTimeout(ctx, limit)
-	defer cancel()
-	for !holds(ctx) {
-		if rt.Sleep(ctx, probePause) != nil {
-			return false
-		}
-	}
-	return true
 }

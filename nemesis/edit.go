@@ -115,7 +115,7 @@ func (p Plan) each(f func(*Step) bool) Plan {
 			steps[i].Until = nil
 		}
 	}
-	p.Steps, p.Pace = steps, nil
+	p.Steps, p.Pace, p.Patience = steps, nil, 0
 	return p
 }
 

@@ -200,7 +200,7 @@ type Env struct {
 	Served func() int
 	// Responds reports whether a node is ready for clients. If it is nil, every node is.
 	Responds func(ctx context.Context, node string) bool
-	// Reactions is needed only for a dense schedule, which also needs Leader and Responds.
+	// Reactions is needed only for a schedule with a Pace or with Patience. The first also needs Leader and Responds.
 	Reactions Reactions
 	// Timeout limits each call that starts, measures or reverts a fault; 30 s by default.
 	Timeout time.Duration

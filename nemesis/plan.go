@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/faultline-dev/faultline/cluster"
@@ -30,6 +29,9 @@ type Plan struct {
 	Leader string
 	// Pace is nil unless the schedule is dense. It is not stored, and an edit of the schedule removes it.
 	Pace *Pace
+	// Patience, if set, lets each fault wait until the nodes and the clients have recovered from the one before. It is
+	// how much longer than Time the schedule may then take. Like Pace, it is not stored.
+	Patience time.Duration
 }
 
 // Step is one fault in a schedule.
@@ -145,7 +147,6 @@ func NewPlan(r Request) (Plan, error) {
 	if r.Time <= 0 {
 		return p, fmt.Errorf("a run of %v is too short for faults; use a longer --time", r.Time)
 	}
-	counts := map[string]int{}
 	turns := r.takingTurns()
 	for _, s := range r.Specs {
 		f, err := Find(r.Faults, s.Fault)
@@ -156,18 +157,16 @@ func NewPlan(r Request) (Plan, error) {
 		if err != nil {
 			return p, err
 		}
-		for _, step := range steps {
-			counts[s.Fault]++
-			step.ID = s.Fault + "-" + strconv.Itoa(counts[s.Fault])
-			p.Steps = append(p.Steps, step)
-		}
+		p.Steps = append(p.Steps, steps...)
 	}
-	slices.SortStableFunc(p.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(numbered(p.Steps), byStart)
 	if len(p.Steps) > StepsMax {
 		return p, fmt.Errorf("the schedule has %d faults in %v; at most %d are allowed: use a longer --interval", len(p.Steps), r.Time, StepsMax)
 	}
 	return p, nil
 }
+
+func byStart(a, b Step) int { return cmp.Compare(a.At, b.At) }
 
 // takingTurns returns the request without its background faults.
 func (r Request) takingTurns() Request {

@@ -73,6 +73,9 @@ type Workload struct {
 	// Brief lists faults, such as "kill" or "disk:torn", of which only the beginning matters to this
 	// workload. By default they last only a moment, which leaves clients more time.
 	Brief []string
+	// Tours is set if faultline knows neither the timeouts nor the leases of the clients. Their default schedule is then
+	// a nemesis.Plan.Tour, and faults at requests come in bursts.
+	Tours bool
 	// Alone says why the workload cannot share a cluster with others, as a clause. It is "" for most.
 	Alone string
 
@@ -192,6 +195,9 @@ type Instance struct {
 	// Move says when the last client of each node connects to the next node: MoveOnError or MoveOnRequest.
 	// With any other value, and during Final, each client stays at its own node.
 	Move string
+	// Shares, if set, reports whether a worker uses the same client as others, and which of them is the first. They must
+	// be at one node. Such a client is kept after errors.
+	Shares func(worker int) (first int, shares bool)
 	// OpTimeout replaces a shorter timeout of operations. Set it if an operation consists of many calls,
 	// which the client limits one by one.
 	OpTimeout time.Duration

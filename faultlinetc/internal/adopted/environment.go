@@ -42,7 +42,7 @@ func (c *Cluster) Addresses(s clients.System) (string, error) {
 // Environment returns the environment of nodes that are already running, with the faults of this cluster.
 func (c *Cluster) Environment() clients.Environment {
 	e := addressed.Environment()
-	e.Adopted = true
+	e.Adopted, e.Patient = true, true
 	e.New = func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) { return c.newRun(ctx, s) }
 	return e
 }

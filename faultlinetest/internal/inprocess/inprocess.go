@@ -32,6 +32,7 @@ func Environment(f Functions) (clients.Environment, error) {
 	case (f.Stop == nil) != (f.Start == nil):
 		return on, errors.New("set both Stop and Start, or neither")
 	}
+	on.Patient = true
 	running := on.New
 	on.New = func(ctx context.Context, s clients.Setup) (cluster.Cluster, error) {
 		plain, err := running(ctx, s)

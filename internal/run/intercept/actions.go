@@ -101,6 +101,9 @@ func (x *Interceptor) Struck(id string) (inEffect bool, evidence any) {
 	defer x.mu.Unlock()
 	t := x.trap(id)
 	facts := map[string]any{"client": Name(t.entry.Worker)}
+	if sharers := x.config.Sharers; sharers != nil && len(sharers(t.entry.Worker)) > 1 {
+		facts["shared_by"] = sharers(t.entry.Worker)
+	}
 	inEffect = t.undo != nil
 	if inEffect && t.Step.Arg == nemesis.CutSender {
 		return x.config.Clients.Gateway(t.entry.Worker).Blocked(), facts

@@ -42,7 +42,10 @@ func Name(worker int) string {
 type Config struct {
 	Plan    nemesis.Plan
 	Clients Clients
-	Now     func() time.Duration
+	// Now is the clock of the history.
+	Now func() time.Duration
+	// Sharers, if set, returns all workers that use the gateway of a worker, or nil if that one uses it alone.
+	Sharers func(worker int) []int
 	// Nodes has the name of the node for each address.
 	Nodes map[string]string
 }
@@ -76,7 +79,9 @@ func New(c Config) *Interceptor {
 	x := &Interceptor{config: c, latest: map[int]*operation{}, counts: map[[2]string]int{}}
 	x.watching = !x.scripted()
 	for _, s := range c.Plan.Steps {
-		x.traps = append(x.traps, newTrap(s))
+		t := newTrap(s)
+		t.isEager = !x.scripted() && s.When.AtClient() && s.When.Count == 0
+		x.traps = append(x.traps, t)
 	}
 	return x
 }

@@ -79,15 +79,15 @@ func (p *Pool) Start(ctx context.Context, targets []clients.Target) error {
 // IsRunning reports whether Start has returned, and no program has been killed since.
 func (p *Pool) IsRunning() bool { return p.running.Load() }
 
-// Intercept begins to intercept the requests to a cluster for the faults of a plan. now is the clock of the history.
-func (p *Pool) Intercept(c cluster.Cluster, plan nemesis.Plan, now func() time.Duration) *Interceptor {
+// Intercept begins to intercept the requests to a cluster for the faults of a plan. Config explains now and sharers.
+func (p *Pool) Intercept(c cluster.Cluster, plan nemesis.Plan, now func() time.Duration, sharers func(int) []int) *Interceptor {
 	nodes := map[string]string{}
 	for _, n := range c.Nodes() {
 		for _, address := range n.Ports {
 			nodes[address] = n.Name
 		}
 	}
-	x := New(Config{Plan: plan, Clients: p, Now: now, Nodes: nodes})
+	x := New(Config{Plan: plan, Clients: p, Now: now, Nodes: nodes, Sharers: sharers})
 	p.requests.Store(x)
 	return x
 }
@@ -234,6 +234,20 @@ func (p *Pool) listen(worker int, c cluster.Cluster) error {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.views[worker] = cluster.View(c, nodes)
+	p.views[worker] = viewOf(c, nodes)
 	return nil
+}
+
+// viewOf is like cluster.View, but keeps the credentials of nodes that somebody else has started.
+func viewOf(c cluster.Cluster, nodes []cluster.Node) cluster.Cluster {
+	view := cluster.View(c, nodes)
+	existing, isExisting := c.(clients.Existing)
+	if !isExisting {
+		return view
+	}
+	return struct {
+		cluster.Cluster
+		cluster.Locator
+		clients.Existing
+	}{view, view.(cluster.Locator), existing}
 }

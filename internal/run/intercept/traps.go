@@ -43,6 +43,9 @@ type trap struct {
 	undo  func() error   // reverts the action; nil if there is none in effect
 	taken bool           // the action decides what becomes of the message
 
+	// isEager is set if any later event will do as well, since the first may get no reply, or may spring another trap.
+	isEager bool
+
 	set, sprung, continued, ending, reverted signal
 }
 
@@ -97,7 +100,7 @@ func (t *trap) counts(e *Entry) bool {
 
 func (t *trap) due() bool {
 	t.seen++
-	return t.seen == max(1, t.Step.When.Count)
+	return t.isEager || t.seen == max(1, t.Step.When.Count)
 }
 
 // trap returns the trap of a step of the schedule.

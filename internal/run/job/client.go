@@ -193,7 +193,7 @@ func (j Job) checkClientFaults() error {
 // CanIntercept returns an error unless the run can relay the requests of its clients.
 func (j Job) CanIntercept() error {
 	switch {
-	case j.on.Simulated || j.on.Addressed || j.on.Shared && !j.on.Adopted || j.on.Creates != "":
+	case j.on.Simulated || (j.on.Addressed || j.on.Shared) && !j.on.Adopted || j.on.Creates != "":
 		return fmt.Errorf("scenarios and faults at a request need --on docker or local, not --on %s", j.on.Name)
 	case j.driver != nil && j.driver.InContainer():
 		return errors.New("faultline cannot see the requests of a client in a container; run the program on this machine")

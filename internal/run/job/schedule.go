@@ -67,7 +67,8 @@ func (s setting) planFaults(given spec.Test, lease, behind time.Duration) (p sch
 		}
 	}
 	draw := nemesis.NewPlan
-	if !slices.Contains([]string{spec.DensePlan, spec.TurnsPlan}, s.own.String("plan")) {
+	inTurns := slices.Contains([]string{spec.DensePlan, spec.TurnsPlan}, s.own.String("plan"))
+	if !inTurns {
 		draw = nemesis.RandomPlan
 	}
 	request := nemesis.Request{
@@ -96,8 +97,22 @@ func (s setting) planFaults(given spec.Test, lease, behind time.Duration) (p sch
 	if s.on.Simulated {
 		swarm.KeepToModel(t, s.nodes, p.specs, p.plan.Steps)
 	}
+	if s.workload.Tours && inTurns && t.Interval == 0 && len(opts) == 0 {
+		p.plan = p.plan.Tour(s.faults)
+		p.time = p.plan.Time
+	}
+	if s.workload.Tours {
+		p.plan = p.plan.InBursts()
+	}
+	if s.on.Patient && inTurns {
+		p.plan.Patience = patience
+	}
 	return p, nil
 }
+
+// patience is how much longer than planned a Go test may take on a slow machine. With its start and its check, it then
+// still ends within the ten minutes that `go test` allows.
+const patience = 4 * time.Minute
 
 // repeatsOneCut reports whether the only fault is one variant of a partition, with its default times.
 func repeatsOneCut(specs []nemesis.Spec) bool {

@@ -29,6 +29,7 @@ type deadline struct {
 }
 
 func newDeadline(t *Test, overtime time.Duration, recoveryLimit func() time.Duration, stage func() string) *deadline {
+	overtime += t.Plan.Patience
 	if pace := t.Plan.Pace; pace != nil {
 		overtime += pace.Longest
 	}

@@ -159,7 +159,7 @@ func (in *injector) addClients(env *nemesis.Env) {
 	}
 	env.Workers = workers
 	if pool := in.teams[0].clientPool(); pool != nil {
-		env.Requests = pool.Intercept(in.Cluster, in.schedule, in.histories[0].Now)
+		env.Requests = pool.Intercept(in.Cluster, in.schedule, in.histories[0].Now, in.teams[0].sharers)
 	}
 }
 

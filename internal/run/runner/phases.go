@@ -81,6 +81,7 @@ func (t *team) Final(ctx context.Context) {
 	if len(cluster.Serving(t.Cluster)) == 1 || t.workload.FinalSessions {
 		for _, w := range t.workers {
 			t.renew(w) // so that the final reads do not use the writers' sessions
+			w.shared = nil
 		}
 	}
 	t.addWorkers(max(len(t.workers), len(cluster.Serving(t.Cluster))) + t.workload.FinalWorkers)

@@ -199,7 +199,7 @@ func (r *run) startFaults(ctx context.Context) (await func() error) {
 	awaitFaults := r.faults.start(ctx, zero, r.members.succeeded)
 	return func() error {
 		err := awaitFaults()
-		if r.test.Plan.Pace != nil { // a replay needs as much time
+		if plan := r.test.Plan; plan.Pace != nil || plan.Patience > 0 && len(plan.Steps) > 0 { // a replay needs as much time
 			for _, m := range r.members {
 				m.observed.time = r.faults.plan().Time
 			}

@@ -51,6 +51,7 @@ type team struct {
 	rng       *rand.Rand
 	source    *source
 	workers   []*worker
+	shared    []*sharedClient
 	processes []atomic.Int64 // how many process IDs of each series are used; see renew
 	sites     int            // number of nodes to which the workers are connected at the same time
 	onlyAt    []string       // the only nodes whose workers get operations; nil for all

@@ -36,6 +36,7 @@ type worker struct {
 	lane    *history.Lane
 	process history.Process
 	client  clients.Client
+	shared  *sharedClient // nil if the client is the worker's own
 	staller *staller
 	timeout time.Duration // of each operation
 	moved   int           // how often it went to the next node
@@ -46,7 +47,7 @@ type worker struct {
 func (t *team) addWorkers(n int) {
 	nodes := cluster.Serving(t.Cluster)
 	for i := len(t.workers); i < n; i++ {
-		w := &worker{number: i, node: nodes[i%len(nodes)], lane: t.recording.Lane()}
+		w := &worker{number: i, node: nodes[i%len(nodes)], lane: t.recording.Lane(), shared: t.sharedBy(i)}
 		t.renew(w)
 		t.workers = append(t.workers, w)
 	}
@@ -67,16 +68,19 @@ func (t *team) CloseSessions() {
 	for _, w := range t.workers {
 		w.close()
 	}
+	for _, c := range t.shared {
+		c.close()
+	}
 }
 
 // opTimeout returns the usual time limit of an operation.
 func (t *team) opTimeout() time.Duration { return max(t.OpTimeout, t.workload.OpTimeout) }
 
 func (w *worker) close() {
-	if w.client != nil {
+	if w.client != nil && w.shared == nil {
 		_ = w.client.Close() // all its operations have ended, so an error does not matter
-		w.client = nil
 	}
+	w.client = nil
 }
 
 // work lets all workers perform operations until the generator has no more operations or ctx is
@@ -176,8 +180,8 @@ func (t *team) operate(ctx context.Context, w *worker, c generator.Context, op h
 	}
 	t.source.complete(c, done, done.Time-op.Time, err != nil && t.active.any())
 	// Do not reuse the session after an unanswered request: a late reply could be mistaken for the
-	// reply to the next request.
-	lost := history.IsSessionLost(err) || history.TypeOf(err) == history.Info || t.pool.Disconnected(w.number)
+	// reply to the next request. Only a shared client stays, since it must cope with that itself.
+	lost := history.IsSessionLost(err) || history.TypeOf(err) == history.Info || t.pool.Disconnected(w.gateway())
 	if t.moves(w, lost || !opened) {
 		t.move(w)
 	} else if lost {
@@ -222,7 +226,7 @@ func (t *team) open(ctx context.Context, w *worker) error {
 	if w.client != nil {
 		return nil
 	}
-	client, err := t.clients.Session(ctx, w.number, t.Target(w.node))
+	client, err := t.session(ctx, w)
 	if err != nil {
 		return history.Definite(fmt.Errorf("%s: %w", evidence.NoSession, err))
 	}

@@ -1,0 +1,146 @@
+package nemesis
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/faultline-dev/faultline/history/traits"
+)
+
+// This file fits a schedule in turns to clients of which faultline knows neither the timeouts nor the leases.
+
+// TourTime is the least length of a run in which a Tour gives each fault its full duration.
+const TourTime = 40 * time.Second
+
+const (
+	// usualFault outlasts most timeouts and elections, and the short leases of tests.
+	usualFault = 3 * time.Second
+	// The long cut takes longShare of a run, but at most longMost. That is 12 s of TourTime, since the leases of Go
+	// libraries mostly last 5 to 10 s.
+	longShare, longMost = 0.3, 2 * time.Minute
+	// betweenFaults lets clients do some work without a fault.
+	betweenFaults = 400 * time.Millisecond
+)
+
+// Tour returns the schedule with longer faults, and with a cut at its end that outlasts an ordinary lease. To make room,
+// it drops repetitions of faults. A run that is shorter than TourTime gets shorter faults.
+func (p Plan) Tour(faults []Fault) Plan {
+	scaled := func(d time.Duration) time.Duration {
+		return round(time.Duration(float64(d) * min(1, float64(p.Time)/float64(TourTime))))
+	}
+	isBackground := func(s Step) bool {
+		f, _ := Find(faults, s.Fault) // NewPlan has found it
+		return f.Background
+	}
+	if slices.ContainsFunc(p.Steps, isBackground) {
+		return p // such a fault spans the others
+	}
+	long, hasLong := longestCut(p.Steps)
+	last := p.Time - quietEnd(p.Time)
+	if hasLong {
+		long.For = max(long.For, min(round(time.Duration(longShare*float64(p.Time))), longMost))
+		last -= long.For + betweenFaults
+	}
+	var steps []Step
+	var free time.Duration // when the next fault may begin
+	for _, s := range p.Steps {
+		s.At = max(s.At, free)
+		if s.Arg != ResetConnection { // that is over at once
+			s.For = max(s.For, scaled(usualFault))
+		}
+		isRepetition := slices.ContainsFunc(steps, func(earlier Step) bool { return earlier.turn() == s.turn() })
+		if !isRepetition || s.At+s.For <= last {
+			steps, free = append(steps, s), s.At+s.For+scaled(betweenFaults)
+		}
+	}
+	if hasLong {
+		long.At, long.Seed = free, long.Seed+1
+		steps, free = append(steps, long), free+long.For
+	}
+	p.Steps, p.Time = numbered(steps), max(p.Time, free)
+	return p
+}
+
+// turn tells apart the faults that a user asks for one by one. The other variants of a fault take turns.
+func (s Step) turn() string {
+	if traits.Of(s.Spec().String()).Has(traits.AtRequest) {
+		return s.Spec().String()
+	}
+	return s.subject()
+}
+
+// longestCut returns the step that best ends a lease: one that cuts off some clients while the others go on, or else
+// the first one that silences a node.
+func longestCut(steps []Step) (_ Step, found bool) {
+	for _, wanted := range []traits.Set{traits.AtRequest | traits.CutsClient, traits.Silences} {
+		i := slices.IndexFunc(steps, func(s Step) bool { return traits.Of(s.Spec().String()).Has(wanted) })
+		if i >= 0 {
+			return steps[i], true
+		}
+	}
+	return Step{}, false
+}
+
+const (
+	// A burst affects burstMessages messages, since a single one may belong to an operation that cannot show the harm.
+	burstMessages = 12
+	// It affects only burstClients clients as a whole, since others must go on.
+	burstClients = 3
+	// burstPause lies between the steps of a burst.
+	burstPause = 20 * time.Millisecond
+	// holdRange is the longest hold of a burst divided by its shortest. Each hold is then a quarter shorter than the one
+	// before, so that some message arrives soon after the client's timeout, whatever that is.
+	holdRange = 30
+	// requestEvery says how many steps of a burst of holds there are for each one that holds a request, and not a reply.
+	requestEvery = 4
+)
+
+// InBursts returns the schedule with a burst in the place of each fault at a request. The steps of a burst affect
+// whichever messages come next.
+func (p Plan) InBursts() Plan {
+	var steps []Step
+	for _, s := range p.Steps {
+		if traits.Of(s.Spec().String()).Has(traits.AtRequest) && s.When == nil {
+			steps = append(steps, burst(s)...)
+		} else {
+			steps = append(steps, s)
+		}
+	}
+	slices.SortStableFunc(steps, byStart)
+	p.Steps = numbered(steps)
+	return p
+}
+
+func burst(whole Step) (steps []Step) {
+	count := burstMessages
+	if traits.Of(whole.Spec().String()).Any(traits.CutsClient | traits.KillsClient | traits.PausesClient) {
+		count = burstClients
+	}
+	pause := min(burstPause, whole.For/burstMessages)
+	for i := range count {
+		s := whole
+		s.At += time.Duration(i) * pause
+		s.For -= time.Duration(i) * pause
+		s.When = &Trigger{Reply: AnyRequest}
+		if s.Arg == HoldMessage || s.Arg == DelayMessage {
+			s.For = round(time.Duration(float64(s.For) / math.Pow(holdRange, float64(i)/(burstMessages-1))))
+			if i%requestEvery == 1 {
+				s.When = &Trigger{Request: AnyRequest}
+			}
+		}
+		steps = append(steps, s)
+	}
+	return steps
+}
+
+// numbered gives the steps of each fault the IDs kill-1, kill-2 and so on.
+func numbered(steps []Step) []Step {
+	counts := map[string]int{}
+	for i, s := range steps {
+		counts[s.Fault]++
+		steps[i].ID = fmt.Sprint(s.Fault, "-", counts[s.Fault])
+	}
+	return steps
+}
