@@ -133,15 +133,15 @@ func (c *chooser) where(matches func(Fact) bool) (positions []int) {
 }
 
 // faultsBetween returns the faults that have held at some time of a period. A maintenance task may run many times a
-// second, so one run stands for all of its kind.
+// second, so one run stands for all of its kind. So does one step of a burst.
 func (c *chooser) faultsBetween(from, to time.Duration) (positions []int) {
-	runs := map[string]int{} // by task, its place in positions
+	runs := map[string]int{} // by series, its place in positions
 	for _, i := range c.where(func(f Fact) bool { return f.holdsBetween(from, to) }) {
 		f := c.context[i]
-		place, isKnown := runs[f.task]
+		place, isKnown := runs[f.series()]
 		switch {
-		case f.task == "" || !isKnown:
-			runs[f.task] = len(positions)
+		case f.series() == "" || !isKnown:
+			runs[f.series()] = len(positions)
 			positions = append(positions, i)
 		case c.saysMore(f, c.context[positions[place]]):
 			positions[place] = i
@@ -151,8 +151,11 @@ func (c *chooser) faultsBetween(from, to time.Duration) (positions []int) {
 }
 
 // saysMore reports whether a run of a task is more telling than a later one: the first compaction that has reached
-// the damaged revision, or else the last run at a suspect.
+// the damaged revision, or else the last run at a suspect. Of a burst, it is a step at the damaged key.
 func (c *chooser) saysMore(run, later Fact) bool {
+	if run.burst != "" {
+		return run.atKey && !later.atKey
+	}
 	if c.revision > 0 && run.compacts >= c.revision {
 		return true
 	}
@@ -250,12 +253,15 @@ func (c *chooser) unnumbered() (faults []Fact) {
 
 func (c *chooser) compacts(i int) bool { return c.context[i].compacts > 0 }
 
-// isTaskTold reports whether a fact is the run of a task of which the story has another run.
+// isTaskTold reports whether a fact belongs to a series of which the story has another fact.
 func (c *chooser) isTaskTold(i int) bool {
-	task := c.context[i].task
-	others := c.where(func(f Fact) bool { return f.task == task })
-	return task != "" && slices.ContainsFunc(others, func(other int) bool { return c.told[other] })
+	series := c.context[i].series()
+	others := c.where(func(f Fact) bool { return f.series() == series })
+	return series != "" && slices.ContainsFunc(others, func(other int) bool { return c.told[other] })
 }
+
+// series names the task or the burst to which a fact belongs, or is "".
+func (f Fact) series() string { return f.task + f.burst }
 
 // isInCourse reports whether an operation of the course was at the node of a fact.
 func (c *chooser) isInCourse(f Fact) bool {

@@ -3,6 +3,7 @@ package story
 import (
 	"encoding/json"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/faultline-dev/faultline/history"
@@ -100,9 +101,13 @@ func (t *teller) clientEffect(f fault) effect {
 		client = t.ClientName(int(n))
 		e.lanes = []string{client}
 	}
-	if letter, _ := measured["client"].(string); len(letter) == 1 && letter >= "A" && letter <= "Z" {
-		client = t.ClientName(int(letter[0] - 'A'))
+	if n, ok := relayedClient(measured["client"]); ok {
+		client = t.ClientName(n)
 		e.lanes = []string{client}
+	}
+	sharers, _ := measured["shared_by"].([]any)
+	if sharers != nil {
+		client, e.lanes = t.sharedClient(sharers)
 	}
 	subject := phrase.Capital(client)
 	switch does := f.Traits(); {
@@ -114,12 +119,55 @@ func (t *teller) clientEffect(f fault) effect {
 		e.label, e.sentence, e.until = "killed", subject+" is killed", ""
 	case does.Has(traits.CutsClient):
 		e.state, e.label, e.sentence = CutOff, "cut off", subject+" is cut off from all nodes"
+	case f.message() != "" && f.Is("request:reset"):
+		e.label, e.sentence, e.until = "message lost", f.message()+" is lost, and the connection is reset", ""
+	case f.message() != "" && f.Is("request:hold"):
+		e.label, e.sentence = "message held", f.message()+" is held back"
 	case f.Is("request:hold"):
 		e.label, e.sentence = "message held", subject+" has a message held back"
 	default:
 		e.sentence = "The fault " + e.label + " acts on " + client
 	}
 	return e
+}
+
+// relayedClient returns the number of a client that the relay calls A to Z, or by that number.
+func relayedClient(called any) (number int, isKnown bool) {
+	text, _ := called.(string)
+	if len(text) == 1 && text >= "A" && text <= "Z" {
+		return int(text[0] - 'A'), true
+	}
+	number, err := strconv.Atoi(text)
+	return number, err == nil
+}
+
+// sharedClient names the connections that several clients share. Its lanes are those of the witness's clients.
+func (t *teller) sharedClient(sharers []any) (subject string, lanes []string) {
+	var numbers []string
+	for _, sharer := range sharers {
+		n, _ := evidence.JSON(sharer).(int64)
+		numbers = append(numbers, strconv.FormatInt(n, 10))
+		if slices.ContainsFunc(t.Witness, func(o Op) bool { return o.Client == int(n) }) {
+			lanes = append(lanes, t.ClientName(int(n)))
+		}
+	}
+	if lanes == nil {
+		lanes = []string{allClients}
+	}
+	return "the shared connection of the clients " + phrase.List(numbers), lanes
+}
+
+// message names what a fault has stopped that took whichever message came next, such as `The reply to “GET k1”`.
+// It is "" for other faults.
+func (f *fault) message() string {
+	if !f.step.takesAnyMessage() || f.step.Done.Event == "" {
+		return ""
+	}
+	quoted := "“" + plain.Clip(f.step.Done.Event, maxTrigger) + "”"
+	if f.step.When.Reply != "" {
+		return "The reply to " + quoted
+	}
+	return "The request " + quoted
 }
 
 // cutOff is the label of nodes that have no link to the others.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/faultline-dev/faultline/checker/cause/way"
 	"github.com/faultline-dev/faultline/checker/faults"
@@ -139,6 +140,9 @@ func (t *teller) addFault(f fault) {
 	e := f.effect
 	fact := Fact{Kind: Fault, At: f.from, Lanes: e.lanes, Label: e.label, ID: f.ID, fault: f.Spec(), since: f.Start}
 	fact.way = f.way()
+	if f.message() != "" && !f.Traits().Has(traits.CutsClient) {
+		fact.burst, fact.atKey = f.Spec(), namesKey(f.step.Done.Event, t.Anomaly.Key)
+	}
 	fact.Text = strings.Replace(e.sentence, who, t.struck(f), 1)
 	if moment := f.step.moment(); moment != "" && f.Kind() != "call" {
 		if node := f.step.When.Node; slices.Contains(t.Test.Nodes, node) && !slices.Equal(e.lanes, []string{node}) {
@@ -163,6 +167,12 @@ func (t *teller) addFault(f fault) {
 		fact.Source += "; " + rundir.PlanFile + ", step " + name(f.ID)
 	}
 	t.context = append(t.context, fact)
+}
+
+// namesKey reports whether a request has a key, and not only a longer one that begins like it.
+func namesKey(request, key string) bool {
+	_, after, found := strings.Cut(request, key)
+	return found && key != "" && strings.IndexFunc(after, unicode.IsDigit) != 0
 }
 
 // quickRestart is the longest restart that a story tells as one moment.

@@ -55,13 +55,16 @@ func (s step) call() string {
 	return name(op) + " of " + plain.Clip(file, maxTrigger)
 }
 
+// takesAnyMessage reports whether the step began at whichever request or reply came next.
+func (s step) takesAnyMessage() bool { return s.When != nil && s.When.Request+s.When.Reply == "*" }
+
 // moment says at which event in the system the step began: "right after the rename of
 // currentEpoch.tmp". It returns "" for a step that only time or other steps have started.
 func (s step) moment() string {
 	w := s.When
 	var event string
 	switch {
-	case w == nil:
+	case w == nil, s.takesAnyMessage():
 		return ""
 	case s.call() != "":
 		event = "the " + s.call()

@@ -79,6 +79,9 @@ type Fact struct {
 	// up to which that run discards the history.
 	fault, task string
 	compacts    int64
+	// burst names a fault that affects many messages at about the same time. atKey is set if this one names the damaged key.
+	burst string
+	atKey bool
 	// optional is set for an operation that a long story omits.
 	optional bool
 	// since is when the injection of a fault began, or when a write was invoked. It is 0 for other facts.
