@@ -9,7 +9,10 @@ import (
 )
 
 // Test runs clients of an object under random faults, checks their history with the object's model, and reports like
-// [Cluster.Check]. Connect gets the result of [Cluster.Addr] for each container and the object's Port.
+// [Cluster.Check]. Connect gets an address that leads to the object's Port in one of the containers, through a relay.
+//
+// The default faults lose replies, deliver them late and cut clients off, once for longer than an ordinary lease. They
+// also partition, kill and pause the containers.
 func (c *Cluster) Test[C, I, O any](tb testing.TB, o faultlinetest.Object[C, I, O]) faultline.Run {
 	tb.Helper()
 	if o.Port == 0 {
@@ -17,6 +20,9 @@ func (c *Cluster) Test[C, I, O any](tb testing.TB, o faultlinetest.Object[C, I, 
 	}
 	system, workload, test, err := o.Parts()
 	must(tb, err)
+	if test.Nemesis == "" && test.Plan == "" {
+		test.Nemesis = "request:reset,request:hold,request:cut-client," + defaultFaults(len(c.ids) > 1)
+	}
 	return c.Check(tb, system, workload, test)
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/faultlinetest/internal/inprocess"
+	"github.com/faultline-dev/faultline/faultlinetest/internal/objects"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/nemesis/kill"
@@ -86,6 +87,9 @@ func (c Cluster) felt(run faultline.Run) error {
 	for _, f := range run.Faults {
 		for i := 0; i < h.Len() && !noticed[f.Fault]; i++ {
 			op := h.Operation(i)
+			if objects.IsGiveUp(op.Error) {
+				continue
+			}
 			refused := op.Type == history.Fail && op.F != "cas" && !usual[op.Error] // a compare-and-set also fails without faults
 			noticed[f.Fault] = (refused || op.Type == history.Info) && op.Invoke <= f.End && op.Done >= f.Start
 		}

@@ -11,6 +11,7 @@ package faultlinetest
 import (
 	"cmp"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/faultlinetest/internal/objects"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/gotest"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -98,6 +100,9 @@ func report(tb testing.TB, run faultline.Run) {
 	if !isValid {
 		f := reports.FailureOf(source)
 		f.Repeat = ""
+		if slices.Contains(run.Warnings, objects.SharingAdvice) {
+			f.Advice += " " + objects.SharingAdvice
+		}
 		head = f.Document()
 	}
 	limits := reports.Limits(run.Results, run.Folder).Beside(head.Text(render.Screen{}))

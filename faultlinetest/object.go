@@ -6,26 +6,27 @@ import (
 	"errors"
 	"math/rand/v2"
 	"testing"
-	"time"
 
 	"github.com/anishathalye/porcupine"
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/faultlinetest/internal/objects"
+	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/workloads"
 )
 
 // An Object is code of yours that must be linearizable, with its model. C is the type of its clients. I and O are the
 // types of an operation's input and output, as the model gets them. The first four fields are required.
 type Object[C, I, O any] struct {
-	// Connect returns a client for the node at an address. Faultline closes the client if it has a method Close, and
-	// connects again after each unknown outcome.
+	// Connect returns a client for the node at an address. Most clients are shared by several goroutines, and are kept
+	// after errors. Each of the others has one goroutine, and is replaced after an unknown outcome. Faultline calls the
+	// method Close of a client that has one.
 	Connect func(ctx context.Context, address string) (C, error)
 	// Next draws an operation. Faultline calls it from one goroutine at a time, and may discard the result.
 	Next func(d Draw) I
 	// Do performs an operation once, and returns when ctx is done at the latest. After an error, the outcome is unknown:
-	// the operation may take effect at any later time, or never.
+	// the operation may take effect at any later time, or never. Some contexts end early, as when a caller gives up.
 	Do    func(client C, ctx context.Context, input I) (O, error)
 	Model porcupine.Model
 
@@ -38,6 +39,9 @@ type Object[C, I, O any] struct {
 	// is unknown. Without Returns, it gets the output that Do has returned together with the error.
 	Returns func(state any, input I) O
 
+	// Unshared says that a client must not be used by several goroutines at once, or after an unknown outcome.
+	Unshared bool
+
 	// Port is where a container's server listens. It is needed unless the container exposes exactly one TCP port.
 	Port int
 	// Test has further settings, such as Nemesis, Time and Rate.
@@ -48,7 +52,7 @@ type Object[C, I, O any] struct {
 type Draw struct {
 	*rand.Rand
 
-	// Client is the number of the client that will perform the operation, from 0.
+	// Client is the number of the goroutine that will perform the operation, from 0.
 	Client int
 
 	own *objects.Draw
@@ -70,7 +74,7 @@ func (o Object[C, I, O]) Parts() (clients.System, workloads.Workload, faultline.
 		return clients.System{}, workloads.Workload{}, o.Test, errors.New("an Object needs Connect, Next, Do and Model")
 	}
 	plain := &objects.Object{
-		Name: objects.NameOf[C](), Model: o.Model, NoEffect: o.NoEffect, Port: o.Port,
+		Name: objects.NameOf[C](), Model: o.Model, NoEffect: o.NoEffect, Port: o.Port, Unshared: o.Unshared, NoOutput: *new(O),
 		Connect: func(ctx context.Context, address string) (any, error) { return o.Connect(ctx, address) },
 		Next:    func(d *objects.Draw) any { return o.Next(Draw{Rand: d.Rand, Client: d.Client, own: d}) },
 		Do: func(ctx context.Context, client, input any) (any, error) {
@@ -88,13 +92,13 @@ func (o Object[C, I, O]) Parts() (clients.System, workloads.Workload, faultline.
 }
 
 // Faultline cannot tell which of an object's operations could show a bug, and a client at a node that is cut off mostly
-// waits for one that cannot. So an object gets more time and more clients than a built-in workload. Without keys, so many
-// clients would make the search too long.
-const objectTime, partitionedClients = 20 * time.Second, "30"
+// waits for one that cannot. So an object gets more clients than a built-in workload. Without keys, so many clients would
+// make the search too long.
+const partitionedClients = "30"
 
 func withDefaults(test faultline.Test, isPartitioned bool) faultline.Test {
 	if test.Plan == "" {
-		test.Time = cmp.Or(test.Time, objectTime)
+		test.Time = cmp.Or(test.Time, nemesis.TourTime)
 	}
 	if isPartitioned {
 		test.Concurrency = cmp.Or(test.Concurrency, partitionedClients)

@@ -158,7 +158,7 @@ func TestTheReportOfAnObjectHasPorcupinesDrawingInTheModelsWords(t *testing.T) {
 		s.stale = true
 		o.Model.DescribeOperation = func(in, _ any) string { return "my " + in.(input).f }
 		run := c.Test(&recorder{TB: t}, o)
-		if run.Concurrency != 30 || run.Test.Time != 20*time.Second {
+		if run.Concurrency != 30 || run.Test.Time != 40*time.Second {
 			t.Errorf("the run has %d clients for %v", run.Concurrency, run.Test.Time)
 		}
 		page, err := os.ReadFile(filepath.Join(run.Folder, "index.html"))

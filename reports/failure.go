@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/usermodel"
 	measured "github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/reports/internal/story"
@@ -92,10 +93,18 @@ func failureAdvice(r rundir.Results, found experiments.Summary) string {
 	case cutsOnlyUnusedLinks(r):
 		return "This run proves nothing, because the servers did not use the links that it cut. Independent servers, " +
 			"such as those of Redlock, never talk to each other. For them, use --nemesis partition:clients,kill,pause."
-	case r.Overloaded():
+	case r.Overloaded() && !nothingWorks(r) && !isDoubtOfGoTest(r):
 		return "This run proves nothing. The machine was busy, so repeat the run on an idle one."
 	}
 	return join("This run proves nothing.", nextStep(r, found))
+}
+
+// isDoubtOfGoTest reports whether the check of a Go test's model has given the reason for an unknown verdict. That reason
+// says what to change.
+func isDoubtOfGoTest(r rundir.Results) bool {
+	return r.Client == "" && slices.ContainsFunc(r.Checks, func(c rundir.Check) bool {
+		return c.Checker == usermodel.Name && c.Verdict == checker.Unknown && c.Reason == r.Reason
+	})
 }
 
 // cutsOnlyUnusedLinks reports whether a run has partitions between its nodes, none of which has dropped a packet.

@@ -198,13 +198,15 @@ func workloadLimits(r rundir.Results, rank render.Rank) render.Statements {
 	if why := verdict.PromiseClaim([]rundir.Results{r}).Why; why != "" && r.Verdict != checker.Unknown {
 		l.add(render.Promise, rank, promiseWords(r), promiseSources(r)...)
 	}
-	if r.Verdict == checker.Unknown && r.Error == "" {
+	if r.Verdict == checker.Unknown && r.Error == "" && !nothingWorks(r) { // all else that is missing would follow from that
 		for _, missing := range r.Power.Missing {
 			l.add(render.Thin, rank, missing)
 		}
 	}
 	return l.all
 }
+
+func nothingWorks(r rundir.Results) bool { return r.Ops.Total > 0 && r.Ops.OK == 0 }
 
 // unverifiedShown is the number of faults without a verified effect that a statement names.
 const unverifiedShown = 8

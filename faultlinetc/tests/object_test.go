@@ -16,8 +16,10 @@ import (
 	tc "github.com/testcontainers/testcontainers-go"
 
 	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/faultlinetc"
 	"github.com/faultline-dev/faultline/faultlinetest"
+	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 type addition struct {
@@ -67,6 +69,26 @@ func TestIntegrationObject(t *testing.T) {
 	for _, want := range []string{"n1 is killed", "where the model returns", "Report: "} {
 		if !strings.Contains(lossy.text, want) {
 			t.Errorf("the failure lacks %q:\n%s", want, lossy.text)
+		}
+	}
+}
+
+// go-redis sends a command again if its connection is reset, although the server may have executed it.
+func TestIntegrationTheDefaultFaultsOfAnObjectLoseReplies(t *testing.T) {
+	t.Parallel()
+	retrying := counter
+	retrying.Test = faultline.Test{Time: 3 * time.Second, Rate: 1000}
+	retrying.Connect = func(_ context.Context, address string) (*goredis.Client, error) {
+		return goredis.NewClient(&goredis.Options{Addr: address, ContextTimeoutEnabled: true}), nil
+	}
+	log := &errorLog{TB: t}
+	run := faultlinetc.Adopt(t, startRedis(t, tc.WithExposedPorts("6379/tcp"))).Test(log, retrying)
+	if run.Verdict != checker.Invalid {
+		t.Errorf("got %v, want a write that took effect twice:\n%s", run, log.text)
+	}
+	for _, variant := range []string{"reset", "hold", "cut-client"} {
+		if !slices.ContainsFunc(run.Faults, func(f rundir.Fault) bool { return f.Arg == variant && f.Bit }) {
+			t.Errorf("request:%s has not taken effect", variant)
 		}
 	}
 }

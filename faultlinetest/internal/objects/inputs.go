@@ -2,13 +2,16 @@ package objects
 
 import (
 	cryptorand "crypto/rand"
+	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/usermodel"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 )
 
 // Draw is the part of a faultlinetest.Draw that faultline reads again.
@@ -78,7 +81,11 @@ type label struct{ name, key, text string }
 
 // invocation returns the event for an input.
 func (o *Object) invocation(input any, key string) history.Event {
-	l := label{callName, key, checker.Short(usermodel.Text(input))}
+	return o.labelled(input, key, checker.Short(usermodel.Text(input)))
+}
+
+func (o *Object) labelled(input any, key, text string) history.Event {
+	l := label{callName, key, text}
 	if o.Reads != nil && o.Reads(input) {
 		l.name = queryName
 	}
@@ -88,27 +95,55 @@ func (o *Object) invocation(input any, key string) history.Event {
 	return history.Event{F: l.name, Key: key, Value: l.text}
 }
 
-// of returns the input of an invocation. The runner may have put a prefix before its key.
+// distinctInvocations is like invocation for inputs that must not replace each other, although they may have one label.
+func (o *Object) distinctInvocations(inputs []any, key string) (all []history.Event) {
+	identities := map[string][]string{} // by text
+	for _, input := range inputs {
+		text := checker.Short(usermodel.Text(input))
+		identities[text] = lists.AppendNew(identities[text], identity(input))
+		if earlier := slices.Index(identities[text], identity(input)); earlier > 0 {
+			text = fmt.Sprintf("%s (%d)", text, earlier+1)
+		}
+		all = append(all, o.labelled(input, key, text))
+	}
+	return all
+}
+
+// ownKey returns a key without the prefix that the runner may have put before it.
+func ownKey(key string) string { return key[max(0, strings.LastIndex(key, "k")):] }
+
+// of returns the input of an invocation.
 func (in *inputs) of(op history.Event) any {
 	text, _ := op.Value.(string)
 	key := ""
 	if in.haveKeys {
-		key = op.Key[strings.LastIndex(op.Key, "k"):]
+		key = ownKey(op.Key)
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.byLabel[label{op.F, key, text}]
 }
 
-// readDraws finds a read for each of thousands of keys, even if only one input in a thousand is a read.
+// readDraws finds a read even if only one input in a thousand is a read.
 const readDraws = 20_000
 
-// drawRead returns an input that only reads a key, if it finds one.
-func (o *Object) drawRead(random *rand.Rand, key string) (_ any, found bool) {
-	for try := 0; try < readDraws && o.Reads != nil; try++ {
-		if input := o.inputs.draw(random, 0, key); o.Reads(input) {
-			return input, true
+// tryInputs draws for all workers, since each may have its own kind of operations. It keeps a read for ready.
+func (o *Object) tryInputs() error {
+	in := &o.inputs
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	d := &Draw{Rand: rand.New(rand.NewPCG(0, 0)), inputs: in, key: "ready"}
+	unique, hasRead := in.unique, false
+	for try := 0; try < trialDraws*o.workers || o.Reads != nil && !hasRead && try < readDraws; try++ {
+		d.Client = try % o.workers
+		if input := in.next(d); o.Reads != nil && !hasRead && o.Reads(input) {
+			o.probe, hasRead = input, true
 		}
 	}
-	return nil, false
+	in.haveKeys, in.unique = in.haveKeys || d.usesKey, unique
+	if o.Reads != nil && !hasRead {
+		return fmt.Errorf("the function Reads of the Object is true for none of %d inputs that Next has drawn; "+
+			"let Next draw reads, since they must show lost data", readDraws)
+	}
+	return nil
 }

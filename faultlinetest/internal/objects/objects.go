@@ -6,9 +6,9 @@ import (
 	"context"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"reflect"
 	"regexp"
+	"sync/atomic"
 
 	"github.com/anishathalye/porcupine"
 
@@ -30,8 +30,17 @@ type Object struct {
 	Reads    func(input any) bool
 	Returns  func(state, input any) any
 	Port     int
+	Unshared bool
+	// NoOutput is the zero value of the outputs.
+	NoOutput any
+
+	workers int
+	// probe is a read of a key that nothing writes. usualError is what a healthy node answers to it, if that is an error.
+	probe      any
+	usualError atomic.Pointer[string]
 
 	inputs  inputs
+	callers callers
 	journal journal
 }
 
@@ -58,7 +67,7 @@ func (o *Object) Parts() (clients.System, workloads.Workload, error) {
 	// The runner would warn of keys with its own prefix, which the object's keys do not have.
 	system.Admin.Clean = func(context.Context, clients.Target, string) error { return nil }
 	workload := custom.Workload()
-	workload.New = o.instance
+	workload.New, workload.Tours = o.instance, true
 	if o.Model.Init == nil || o.Model.Step == nil && o.Model.StepContext == nil {
 		return system, workload, errors.New("the Model of an Object needs the functions Init and Step")
 	}
@@ -100,8 +109,20 @@ func (o *Object) ready(ctx context.Context, t clients.Target) error {
 		return err
 	}
 	defer session{client}.Close() //nolint:errcheck // it has answered
-	if read, found := o.drawRead(rand.New(rand.NewPCG(0, 0)), "ready"); found {
-		_, err = o.Do(ctx, client, read)
+	if o.Reads == nil {
+		return nil
+	}
+	_, err = o.Do(ctx, client, o.probe)
+	if err == nil || ctx.Err() != nil || isConnectionError(err) {
+		return err
+	}
+	// The error may be the answer for a missing key. The run shows that, and tells the user.
+	text := err.Error()
+	if o.callers.succeeded.Load() == 0 {
+		o.usualError.Store(&text)
+	}
+	if usual := o.usualError.Load(); usual != nil && *usual == text {
+		return nil
 	}
 	return err
 }

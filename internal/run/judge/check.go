@@ -106,6 +106,9 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 		if i == 0 && isForPorcupine(e.Test) {
 			r = e.byPorcupine(ctx, r, &res)
 		}
+		if r.Checker == usermodel.Name && r.Verdict == checker.Unknown && e.Test.Client == "" {
+			res.Reason = r.Reason // only a Go test knows what its errors mean, so gaps of the coverage follow from this
+		}
 		found[r.Checker] = r.Detail
 		res.Warnings = append(res.Warnings, r.Notes...)
 		res.Guarded = res.Guarded || r.Checker == safeguards.Name && r.Figures[safeguards.Tested] > 0
@@ -152,6 +155,9 @@ func checkWithDetails(ctx context.Context, w workloads.Workload, e Evidence, fou
 	if len(problems) > 0 {
 		res.Verdict = checker.Merge(res.Verdict, checker.Unknown)
 		res.Reason = evidence.WithoutLogs(strings.Join(problems, "\n")) // older releases have recorded logs in problems
+	}
+	if res.Verdict == checker.Invalid && len(problems) == 0 {
+		res.Reason = ""
 	}
 	if len(res.Rounds) > 0 && res.Verdict == checker.Valid { // the time may end before some rounds are played
 		res.Nemesis = faults.Effective(e.History, res.RequestedFaults())

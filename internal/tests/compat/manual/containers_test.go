@@ -65,7 +65,7 @@ var _ = func(t *testing.T, server tc.Container, model porcupine.Model, recorded 
 	object := faultlinetest.Object[*shop, string, int]{
 		Connect: func(_ context.Context, address string) (*shop, error) { return &shop{address}, nil },
 		Next:    func(d faultlinetest.Draw) string { return fmt.Sprint(d.Key(), d.Unique(), d.Client, d.IntN(2)) },
-		Do:      (*shop).do, Model: model, Port: 6379, Test: faultline.Test{Nemesis: "kill"},
+		Do:      (*shop).do, Model: model, Port: 6379, Unshared: true, Test: faultline.Test{Nemesis: "kill"},
 		NoEffect: func(error) bool { return false },
 		Reads:    func(string) bool { return false },
 		Returns:  func(any, string) int { return 0 },
