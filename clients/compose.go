@@ -96,7 +96,7 @@ func (s System) Services() []Service {
 	case s.Startup.Compose != nil:
 		return s.Startup.Compose.Services
 	case s.Config.Deployment == nil || s.Config.Deployment.Backends == nil:
-		return nil
+		return s.Startup.Roles
 	}
 	servers := Service{Name: "server", Data: true}
 	for i := range s.Config.Deployment.Nodes {

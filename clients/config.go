@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/faultline-dev/faultline/clients/conffile"
+	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/options"
 )
 
@@ -17,9 +18,9 @@ type Config struct {
 	// name. It leaves out what it cannot know, and returns "" for a setting that has no effect. If the node has refused a
 	// question, Settings returns the other values together with the error. It is called once all nodes respond.
 	Settings func(context.Context, Target) (options.Values, error)
-	// Layout asks running servers how they are connected, and returns the options that say so. It is nil if the default
-	// options fit.
-	Layout func(ctx context.Context, nodes []Target) (options.Values, error)
+	// Layout asks running servers how they are connected, and returns the options that say so. It also returns the
+	// nodes with only those ports that they use, and marks the backends. It is nil if the default options fit.
+	Layout func(ctx context.Context, nodes []Target) (options.Values, []cluster.Node, error)
 
 	// Deploy returns the system whose servers have no other settings than those in the operator's files.
 	Deploy func(conffile.Request) (System, error)

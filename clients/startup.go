@@ -30,6 +30,8 @@ type Startup struct {
 	Login func(options.Values) Access
 	// Compose, if set, takes the place of System.Pod and System.Process.
 	Compose *Compose
+	// Roles are those of running nodes that are not all alike, such as servers and sentinels.
+	Roles []Service
 
 	// Joins is set if the other nodes are started with arguments that the first one lacks. InOrder is set if they
 	// are known to need a running first node.

@@ -27,7 +27,8 @@ type Hold struct {
 // at a time. Only the first three fields are required.
 type Lock[T any] struct {
 	// Connect creates a client. Many exist at a time, which must share nothing but the stores. When a client is
-	// killed, it loses its connections, ctx is canceled, and its method Close is called if it has one.
+	// killed, it loses its connections, ctx is canceled, and its method Close is called if it has one. [Lease]
+	// returns the lease from ctx.
 	Connect func(ctx context.Context, servers Servers) (T, error)
 	// Acquire returns false if the lock is taken. It may instead block until ctx is done. If it returns in time, ctx
 	// lasts as long as the client.
@@ -54,7 +55,8 @@ type Lock[T any] struct {
 	// Reentrant is true if the holder may call Acquire again, with the same Owner. Each call gets its Release.
 	Reentrant bool
 
-	// Options are those of the command's flag --opt, such as "ttl": "10s".
+	// Options are those of the command's flag --opt, such as "timeout": "5s". Set "ttl" only if the lease cannot be
+	// chosen, since a test of a restart needs a long one.
 	Options map[string]string
 	// Limits are those of [Hunt], such as For and Known.
 	Limits faultline.Hunting

@@ -3,6 +3,7 @@ package faultlinetc
 import (
 	"context"
 	"io"
+	"time"
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/clients"
@@ -12,7 +13,7 @@ import (
 // ErrRefused marks an operation that had no effect, and never will. After any other error its outcome is unknown.
 var ErrRefused = helper.ErrRefused
 
-// A Program is code that [Hunt] can test: a [Lock], a [Cache] or [Operations].
+// A Program is code that [Hunt] can test: a [Lock], a [Cache], a [CacheAside] or [Operations].
 type Program interface {
 	describe() (program, error)
 }
@@ -30,7 +31,8 @@ type program struct {
 // addresses lead through faultline's relay. Requests to the containers' own addresses would not be tested.
 //
 // The members of etcd or ZooKeeper are one entry, whose addresses are separated by commas. Other servers have an entry
-// each, such as "redis", "redis2" and "redis3".
+// each, such as "redis", "redis2" and "redis3". The entry "sentinel" lists all sentinels, if Redis has some. The
+// addresses that a client learns from a sentinel or from Redis Cluster lead through the relay too.
 type Servers map[string]Server
 
 // A Server has the host:port and the connection string of a store.
@@ -52,12 +54,21 @@ func (p program) on(servers func(helper.Cluster) Servers) *clients.Program {
 // connecting returns the helper's function Connect. It stores the user's client, and closes that when the instance ends.
 func connecting[T any](i instance, connect func(context.Context, Servers) (T, error), client *T) func(helper.Cluster) error {
 	return func(c helper.Cluster) (err error) {
-		*client, err = connect(i.alive, i.servers(c))
+		*client, err = connect(context.WithValue(i.alive, leaseKey{}, c.TTL), i.servers(c))
 		if err == nil {
 			context.AfterFunc(i.alive, func() { closeClient(*client) })
 		}
 		return err
 	}
+}
+
+type leaseKey struct{}
+
+// Lease returns the duration that the leases of a [Lock] must have, for a library that takes it in its constructor. ctx
+// must be the context of Connect. The result equals Hold.TTL in all operations of that client.
+func Lease(ctx context.Context) time.Duration {
+	lease, _ := ctx.Value(leaseKey{}).(time.Duration)
+	return lease
 }
 
 func closeClient(client any) {

@@ -15,7 +15,7 @@ func converse(t *testing.T, p Program, operations ...string) string {
 	t.Helper()
 	described, err := p.describe()
 	must(t, err)
-	in := strings.NewReader(`{"timeout":0.05}` + "\n" + strings.Join(operations, "\n") + "\n")
+	in := strings.NewReader(`{"timeout":0.05,"ttl":2}` + "\n" + strings.Join(operations, "\n") + "\n")
 	var out strings.Builder
 	must(t, described.on(func(helper.Cluster) Servers { return nil }).Serve(t.Context(), in, &out))
 	return out.String()
@@ -54,6 +54,32 @@ func TestALockDeclaresAndAnswersLikeAClientProgram(t *testing.T) {
 	}
 }
 
+func TestConnectLearnsTheLease(t *testing.T) {
+	got := converse(t, Lock[time.Duration]{
+		Connect: func(ctx context.Context, _ Servers) (time.Duration, error) { return Lease(ctx), nil },
+		Acquire: func(_ context.Context, lease time.Duration, h Hold) (bool, error) { return lease == h.TTL, nil },
+		Release: func(context.Context, time.Duration, Hold) error { return nil },
+	}, `{"id":1,"f":"acquire","key":"k","value":{"owner":"a","ttl":2}}`)
+	if !strings.Contains(got, `"id":1,"type":"ok"`) {
+		t.Errorf("Connect and Acquire have different leases:\n%s", got)
+	}
+}
+
+func TestACacheAsideAnswersLikeAClientProgram(t *testing.T) {
+	stored := map[string]string{}
+	got := converse(t, CacheAside[int64]{
+		Connect: connectNowhere, Staleness: 3 * time.Second,
+		Write: func(_ context.Context, _ int64, key, value string) error { stored[key] = value; return nil },
+		Read:  func(context.Context, int64, string) (string, error) { return "4", nil },
+		Load:  func(_ context.Context, _ int64, key string) (string, error) { return stored[key], nil },
+	}, `{"id":1,"f":"write","key":"k","value":5}`, `{"id":2,"f":"read","key":"k"}`, `{"id":3,"f":"load","key":"k"}`)
+	for _, want := range []string{`"staleness":3`, `"id":2,"type":"ok","value":"4"`, `"id":3,"type":"ok","value":"5"`} {
+		if !strings.Contains(got, want) {
+			t.Errorf("the answers lack %s:\n%s", want, got)
+		}
+	}
+}
+
 func TestIncompleteProgramsAreRefused(t *testing.T) {
 	fenced := Lock[int64]{
 		Connect: connectNowhere, Promise: "fenced-data",
@@ -62,7 +88,7 @@ func TestIncompleteProgramsAreRefused(t *testing.T) {
 	}
 	for want, p := range map[string]Program{
 		"needs Token": fenced, "Acquire and Release": Lock[int64]{}, "Set and Delete": Cache[int64]{Connect: connectNowhere},
-		"at least one operation": Operations[int64]{Connect: connectNowhere},
+		"at least one operation": Operations[int64]{Connect: connectNowhere}, "Load and Write": CacheAside[int64]{},
 	} {
 		if _, err := p.describe(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

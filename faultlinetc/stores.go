@@ -15,6 +15,7 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/clients"
 	helper "github.com/faultline-dev/faultline/clients/helpers/go/faultline"
+	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/faultlinetc/internal/adopted"
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/nemesis"
@@ -22,11 +23,12 @@ import (
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/workloads"
 	"github.com/faultline-dev/faultline/workloads/cache"
+	"github.com/faultline-dev/faultline/workloads/cacheaside"
 	"github.com/faultline-dev/faultline/workloads/lock"
 )
 
 // A Store is a running container that [Hunt] or [Run] may use for itself. Several stores with the same System are the
-// servers of that system, and need the same credentials.
+// servers of that system, and need the same credentials. The containers of Redis's sentinels are stores too.
 type Store struct {
 	// Container should expose the server's usual port.
 	Container tc.Container
@@ -152,7 +154,7 @@ func (s *setup) use(ctx context.Context, c *adopted.Cluster) (err error) {
 	for i := range s.system.Options { // no hunt can give these servers other settings
 		s.system.Options[i].Vary = nil
 	}
-	s.environment, err = c.EnvironmentOf(s.system, s.stores[0].access())
+	s.environment, err = c.EnvironmentOf(s.system, s.stores[0].access(), nil)
 	if err != nil || s.system.Config.Layout == nil {
 		return err
 	}
@@ -166,15 +168,37 @@ func (s *setup) use(ctx context.Context, c *adopted.Cluster) (err error) {
 	for _, n := range running.Nodes() {
 		targets = append(targets, clients.Target{Node: n, Cluster: running, Timeout: layoutTimeout})
 	}
-	s.layout, err = s.system.Config.Layout(ctx, targets)
+	var nodes []cluster.Node
+	if s.layout, nodes, err = s.system.Config.Layout(ctx, targets); err != nil {
+		return err
+	}
+	s.system.Startup.Roles = rolesOf(nodes)
+	s.environment, err = c.EnvironmentOf(s.system, s.stores[0].access(), nodes)
 	return err
+}
+
+// rolesOf tells the servers from the containers that have only a sentinel. It returns nil if all are servers.
+func rolesOf(nodes []cluster.Node) []clients.Service {
+	servers, sentinels := clients.Service{Name: "server", Data: true}, clients.Service{Name: "sentinel", Backend: true}
+	for _, n := range nodes {
+		if n.Backend {
+			sentinels.Nodes = append(sentinels.Nodes, n.Name)
+		} else {
+			servers.Nodes = append(servers.Nodes, n.Name)
+		}
+	}
+	if sentinels.Nodes == nil {
+		return nil
+	}
+	return []clients.Service{servers, sentinels}
 }
 
 func (s *setup) lab() faultline.Lab {
 	isStop := func(f nemesis.Fault) bool { return f.Signals } // adopted containers can only be killed
 	return faultline.Lab{
-		Systems: []clients.System{s.system}, Workloads: []workloads.Workload{lock.Workload(), cache.Workload()},
-		Faults: slices.DeleteFunc(faults.All(), isStop), Environments: []clients.Environment{s.environment},
+		Systems: []clients.System{s.system}, Environments: []clients.Environment{s.environment},
+		Workloads: []workloads.Workload{lock.Workload(), cache.Workload(), cacheaside.Workload()},
+		Faults:    slices.DeleteFunc(faults.All(), isStop),
 	}
 }
 
@@ -193,6 +217,10 @@ func (s *setup) complete(tb testing.TB, given faultline.Test) faultline.Test {
 func (s *setup) servers(c helper.Cluster) Servers {
 	all := Servers{}
 	first := s.stores[0]
+	isAbsent := func(address string) bool { return address == "" }
+	if sentinels := slices.DeleteFunc(slices.Clone(c.Sentinels), isAbsent); len(sentinels) > 0 {
+		all["sentinel"] = Server{Address: strings.Join(sentinels, ",")}
+	}
 	switch {
 	case s.nodes == 1:
 		for _, store := range s.stores {
@@ -201,8 +229,9 @@ func (s *setup) servers(c helper.Cluster) Servers {
 	case first.System.Promises.MajorityServes: // the drivers of such systems take a list of members
 		all[first.kind().Name] = Server{Address: strings.Join(c.Addresses, ","), URL: c.URL}
 	default:
-		all[first.kind().Name] = s.server(first, c.Addresses[0])
-		for i, address := range c.Addresses[1:] {
+		addresses := slices.DeleteFunc(slices.Clone(c.Addresses), isAbsent)
+		all[first.kind().Name] = s.server(first, addresses[0])
+		for i, address := range addresses[1:] {
 			all[fmt.Sprint(first.kind().Name, i+2)] = s.server(first, address)
 		}
 	}

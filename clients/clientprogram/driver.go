@@ -134,6 +134,12 @@ func (d *Driver) methods() any {
 // InContainer reports whether the programs run in containers, so that Learn needs a cluster.
 func (d *Driver) InContainer() bool { return d.settings.Image != "" }
 
+// isInProcess reports whether the programs are functions of a Go test.
+func (d *Driver) isInProcess() bool {
+	program := d.system.Drivers.Program
+	return program != nil && program.Serve != nil
+}
+
 // Learn finds out which operations the program supports, and how it can reach the nodes. For that, it
 // starts the program while no node is running. c may be nil unless d.InContainer.
 func (d *Driver) Learn(ctx context.Context, o options.Values, c cluster.Cluster) error {
@@ -179,6 +185,8 @@ func (d *Driver) learn(ctx context.Context, o options.Values, c cluster.Cluster)
 func (d *Driver) chooseNetwork(ctx context.Context, g greeting, c clients.Connection) (string, error) {
 	s := d.settings
 	switch {
+	case d.isInProcess() && c.Advertised && c.Rewritable:
+		return relayNetwork, nil
 	case !s.Containers || d.InContainer() || s.Network == hostNetwork:
 		return hostNetwork, nil
 	case s.Network == privateNetwork:
@@ -272,6 +280,9 @@ func (d *Driver) route(t clients.Target, cuts bool) (r route, err error) {
 	nodes := []cluster.Node{t.Node}
 	if t.Cluster != nil && len(t.Cluster.Nodes()) > 0 {
 		nodes = cluster.Serving(t.Cluster)
+		if relayed && d.isInProcess() { // its sentinels may have containers of their own
+			nodes = t.Cluster.Nodes()
+		}
 	}
 	r = route{addresses: addresses{}, servers: map[string]string{}, gateway: gateway.New()}
 	routes := wire.Routes{}
@@ -302,8 +313,9 @@ func (d *Driver) route(t clients.Target, cuts bool) (r route, err error) {
 				var failed error
 				address, failed = r.gateway.Listen(address)
 				err = errors.Join(err, failed)
-				routes[net.JoinHostPort(n.Name, number)] = address
-				routes[net.JoinHostPort(host.IP, number)] = address
+				for _, name := range append(otherNames(t.Cluster, n), n.Name, host.IP) {
+					routes[net.JoinHostPort(name, number)] = address
+				}
 			}
 			r.servers[address], r.servers[net.JoinHostPort(host.IP, number)] = n.Name, n.Name
 			return address
@@ -323,6 +335,14 @@ func (d *Driver) route(t clients.Target, cuts bool) (r route, err error) {
 	return r, err
 }
 
+// otherNames returns the addresses and host names that a node has in the network of the user's containers.
+func otherNames(c cluster.Cluster, n cluster.Node) []string {
+	if named, ok := c.(interface{ HostNames(node string) []string }); ok {
+		return named.HostNames(n.Name)
+	}
+	return nil
+}
+
 // optionsIn returns the values of {{.Options.NAME}}, which is the only placeholder in the command of a client.
 func optionsIn(o options.Values) func(name, field string) (string, error) {
 	return func(_, option string) (string, error) {
@@ -337,7 +357,7 @@ func optionsIn(o options.Values) func(name, field string) (string, error) {
 // start starts the program. It closes g when the program ends, or cannot be started.
 func (d *Driver) start(ctx context.Context, c cluster.Cluster, o options.Values, g *gateway.Gateway, hosts []gateway.Host, log io.Writer) (*program, error) {
 	args, dir, stderr := d.system.Drivers.Program.Command, d.system.Drivers.Program.Dir, &subprocess.Tail{}
-	if d.system.Drivers.Program.Serve != nil {
+	if d.isInProcess() {
 		return newProgram(serve(d.system.Drivers.Program, g), stderr, log, d.system.File.Secrets), nil
 	}
 	var err error

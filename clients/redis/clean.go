@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/cluster"
 )
 
 // clean removes all keys that contain the run's namespace. It skips replicas, which receive the
 // deletions from their primaries.
 func clean(ctx context.Context, t clients.Target, space string) error {
-	for _, n := range t.Cluster.Nodes() {
+	for _, n := range cluster.Serving(t.Cluster) {
 		if _, err := replicasOf(ctx, t.Cluster, n); errors.Is(err, errReplica) {
 			continue
 		}

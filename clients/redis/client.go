@@ -252,7 +252,7 @@ func primaryFor(ctx context.Context, t clients.Target) (cluster.Node, error) {
 
 // nearestSentinel returns the target's node, or the next one that has a sentinel.
 func nearestSentinel(t clients.Target) cluster.Node {
-	if t.Node.Home == nil {
+	if t.Node.Ports[sentinelPort] != "" {
 		return t.Node
 	}
 	nodes := t.Cluster.Nodes()

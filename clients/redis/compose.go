@@ -170,6 +170,11 @@ func (c composed) primary(ctx context.Context, t clients.Target) (n cluster.Node
 func watchedBy(ctx context.Context, t clients.Target, n cluster.Node) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
+	return primaryAt(ctx, t, n)
+}
+
+// primaryAt is like watchedBy, without its short time limit.
+func primaryAt(ctx context.Context, t clients.Target, n cluster.Node) (map[string]string, error) {
 	s, err := dial(ctx, t, n, sentinelPort)
 	if err != nil {
 		return nil, err

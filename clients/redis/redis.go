@@ -250,6 +250,9 @@ func nameOfPrimary(o options.Values) string { return cmp.Or(o.String("primary"),
 
 // ready returns nil if the node responds and replication is set up.
 func ready(ctx context.Context, t clients.Target) error {
+	if t.Node.Backend && t.Node.Ports[redisPort] == "" {
+		return sentinelReady(ctx, t)
+	}
 	c, err := dial(ctx, t, t.Node, redisPort)
 	if err != nil {
 		return err

@@ -48,10 +48,11 @@ var majorityLock = faultlinetc.Lock[majority]{
 	Release: releaseMajority,
 }
 
+const releaseScript = "if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[1]) end return 0"
+
 func releaseMajority(ctx context.Context, servers majority, h faultlinetc.Hold) (err error) {
-	const script = "if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[1]) end return 0"
 	for _, db := range servers {
-		err = errors.Join(err, db.Eval(ctx, script, []string{h.Key}, h.Owner).Err())
+		err = errors.Join(err, db.Eval(ctx, releaseScript, []string{h.Key}, h.Owner).Err())
 	}
 	return err
 }
@@ -87,7 +88,7 @@ func TestIntegrationRunDoesNotPassARestartThatOutlastsAllHolds(t *testing.T) {
 		Plan:    `{time: 5s, steps: [{fault: "restart:all", at: 1s, for: 1s}]}`,
 		Options: map[string]string{"ttl": "100ms", "hold": "20ms"},
 	}, stores...)
-	if run.Verdict != checker.Unknown || !strings.Contains(strings.ToLower(log.text), "no lock was held across restart:all") {
+	if run.Verdict != checker.Unknown || !strings.Contains(strings.ToLower(log.text), "no lock was held across kill") {
 		t.Errorf("got %v: %s", run, log.text)
 	}
 }

@@ -223,10 +223,19 @@ func (c *Cluster) Address(name string, port int) (string, error) {
 	return c.ports[key], err
 }
 
+// HostNames returns the address and the names by which other containers know a node.
+func (c *Cluster) HostNames(name string) []string {
+	n, err := c.node(name)
+	if err != nil {
+		return nil
+	}
+	return append([]string{n.address().String()}, n.hostNames...)
+}
+
 // Locate implements cluster.Locator.
 func (c *Cluster) Locate(host string) string {
 	for _, n := range c.nodes {
-		if n.address().String() == host || slices.Contains(n.hostNames, host) {
+		if slices.Contains(c.HostNames(n.pod.Name), host) {
 			return n.pod.Name
 		}
 	}

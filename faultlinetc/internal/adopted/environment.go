@@ -48,8 +48,8 @@ func (c *Cluster) Environment() clients.Environment {
 }
 
 // EnvironmentOf is like Environment, but knows the addresses and the credentials of a system. Hunts need that, since
-// they refuse tests with addresses.
-func (c *Cluster) EnvironmentOf(system clients.System, credentials clients.Access) (clients.Environment, error) {
+// they refuse tests with addresses. If nodes is nil, each container has all ports of the system.
+func (c *Cluster) EnvironmentOf(system clients.System, credentials clients.Access, nodes []cluster.Node) (clients.Environment, error) {
 	addresses, err := c.Addresses(system)
 	e := c.Environment()
 	e.Name, e.Addressed, e.Options = "testcontainers", false, nil
@@ -57,6 +57,9 @@ func (c *Cluster) EnvironmentOf(system clients.System, credentials clients.Acces
 		s.Addresses = addresses
 		r, err := c.newRun(ctx, s)
 		r.access.User, r.access.Password, r.access.Database = credentials.User, credentials.Password, credentials.Database
+		if nodes != nil {
+			r.reached = nodes
+		}
 		return r, err
 	}
 	return e, err
@@ -65,7 +68,7 @@ func (c *Cluster) EnvironmentOf(system clients.System, credentials clients.Acces
 // run is the cluster during one run.
 type run struct {
 	*Cluster
-	reached *addressed.Cluster
+	reached []cluster.Node
 	access  clients.Access
 	began   string // by the engine's clock
 }
@@ -78,11 +81,11 @@ func (c *Cluster) newRun(ctx context.Context, s clients.Setup) (run, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	engine, err := c.engine.Info(ctx, client.InfoOptions{})
-	return run{c, reached, reached.Access(), engine.Info.SystemTime}, err
+	return run{c, reached.Nodes(), reached.Access(), engine.Info.SystemTime}, err
 }
 
 // Nodes implements cluster.Cluster.
-func (r run) Nodes() []cluster.Node { return r.reached.Nodes() }
+func (r run) Nodes() []cluster.Node { return r.reached }
 
 // Access implements clients.Existing.
 func (r run) Access() clients.Access { return r.access }

@@ -199,7 +199,8 @@ func (n *node) startAgent(ctx context.Context, in container.InspectResponse) err
 		end.Close()
 		return err
 	}
-	old, err := c.rewire(ctx, n, end)
+	// If a deadline interrupted this step, the new agent would stay and block all later attempts. Each request has its own limit.
+	old, err := c.rewire(context.WithoutCancel(ctx), n, end)
 	old.Close()
 	return err
 }

@@ -90,3 +90,12 @@ var _ = func(t *testing.T, store faultlinetc.Store) {
 }
 
 func (*shop) do(context.Context, string) (int, error) { return 0, nil }
+
+var _ = faultlinetc.CacheAside[*shop]{
+	Connect: connect,
+	Read:    func(context.Context, *shop, string) (string, error) { return "", nil },
+	Load:    func(context.Context, *shop, string) (string, error) { return "", nil },
+	Write:   func(context.Context, *shop, string, string) error { return nil },
+}
+
+var _ func(context.Context) time.Duration = faultlinetc.Lease
