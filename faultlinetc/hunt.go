@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/faultlinetest"
 	"github.com/faultline-dev/faultline/internal/base/gotest"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/hunt"
@@ -140,20 +139,4 @@ func inGoTerms(message string) string {
 	}
 	fields["--opt"] = "Options"
 	return gotest.WithoutFlags(message, fields)
-}
-
-// Run lets the clients of a [Lock] or a [Cache] work once under the faults of test, as `faultline run --client` does. It
-// reports like [faultlinetest.Check], and uses the containers like [Hunt]. All fields of test are optional.
-func Run(tb testing.TB, p Program, test faultline.Test, stores ...Store) faultline.Run {
-	tb.Helper()
-	s := newSetup(tb, p, stores)
-	defer s.release()
-	if s.hasOperations() {
-		tb.Fatal("faultlinetc: Operations have no random runs; call Hunt")
-	}
-	test = s.complete(tb, test)
-	if test.Nemesis == "" && test.Plan == "" {
-		test.Nemesis = defaultFaults(s.nodes > 1 && s.system.Linked(test.Options))
-	}
-	return faultlinetest.Check(tb, s.lab(), test)
 }

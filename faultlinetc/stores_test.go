@@ -5,11 +5,15 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	tc "github.com/testcontainers/testcontainers-go"
 
 	"github.com/faultline-dev/faultline/clients"
 	helper "github.com/faultline-dev/faultline/clients/helpers/go/faultline"
+	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/history/evidence"
+	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 // These systems stand for those of the folder clients, whose drivers would get into each user's go.sum.
@@ -58,6 +62,36 @@ func TestMembersAreOneEntryOfServers(t *testing.T) {
 		s := setup{nodes: 2, stores: []Store{storeOf("a", c.system), storeOf("b", c.system)}}
 		if got := s.servers(at); !maps.Equal(got, c.want) {
 			t.Errorf("got %v, want %v", got, c.want)
+		}
+	}
+}
+
+func TestSentinelsAreOneEntryOfServers(t *testing.T) {
+	at := helper.Cluster{Addresses: []string{"", "b:1", "c:1"}, Sentinels: []string{"a:2", "", "c:2"}}
+	s := setup{nodes: 3, stores: []Store{storeOf("a", redis)}}
+	want := Servers{"redis": {"b:1", "redis://b:1"}, "redis2": {"c:1", "redis://c:1"}, "sentinel": {Address: "a:2,c:2"}}
+	if got := s.servers(at); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestRunRepeatsTheWorstRestartDuringAHold(t *testing.T) {
+	fault := func(name string, targets ...string) rundir.Fault {
+		return rundir.Fault{Fault: name, Targets: targets, Bit: true, End: time.Second}
+	}
+	powerCut := fault("disk", "n1", "n2")
+	powerCut.Evidence = evidence.Facts{Disk: "torn"}.Into(nil)
+	all := fault("restart", "n1", "n2", "n3")
+	s := setup{nodes: 4}
+	s.system.Startup.Roles = rolesOf([]cluster.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}, {Name: "n4", Backend: true}})
+	for want, faults := range map[string][]rundir.Fault{
+		`"kill", targets: [n1, n2, n3]`:           {fault("kill", "n1", "n2"), all},
+		`"disk:lose-unsynced", targets: [n1, n2]`: {powerCut, all},
+		`"rolling", targets: [n1, n2, n3]`:        {fault("rolling", "n1", "n2", "n3")},
+		"":                                        {fault("kill", "n1", "n4"), fault("pause", "n1", "n2")},
+	} {
+		if got := s.planOfRestart(faults); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }

@@ -35,8 +35,8 @@ const (
 	rivals = 4
 	// restarts also requires that a lock is held across a restart in which the servers may lose it.
 	restarts = 5
-	// substantial also requires more than a handful of successes during faults, and applies the rule of restarts to
-	// the scenarios of a built-in lock.
+	// substantial also requires more than a handful of successes during faults. It applies the rule of restarts to
+	// the scenarios of a built-in lock, and to servers whose settings promise to keep their data.
 	substantial = 6
 )
 
@@ -61,8 +61,8 @@ type Options struct {
 	// MinOverlap is the required number of operations that overlap with an operation of another
 	// client, 10 by default. A negative value disables the rule.
 	MinOverlap int `json:"min_overlap,omitempty"`
-	// ShortHolds disables the rule that a lock is held across a restart. The scenarios of a hunt set it, because a hunt
-	// never calls a restart safe in which the servers document a loss.
+	// ShortHolds disables the rule that a lock is held across a restart. Hunts and faultlinetc.Run set it, because they
+	// test that in a run of its own, with the RestartScenario.
 	ShortHolds bool `json:"short_holds,omitempty"`
 	// Declared is set for a client program's own workload. The names of its operations then mean nothing.
 	Declared *Declared `json:"declared,omitempty"`
@@ -81,9 +81,11 @@ type Options struct {
 	Compared   bool     `json:"-"`
 	// Chances are further operations of which a run needs MinOK, and at least one.
 	Chances []Chance `json:"-"`
-	// LossyRestart and LossyPowerCut are set if the servers may lose a lock in such a fault.
+	// LossyRestart and LossyPowerCut are set if the settings of the servers allow the loss of a lock in such a fault.
 	LossyRestart  bool `json:"-"`
 	LossyPowerCut bool `json:"-"`
+	// Fenced is set for a lock with fencing tokens, which allows a second holder.
+	Fenced bool `json:"-"`
 	// BuiltInLock is set if faultline's own client takes the locks, on nodes that faultline has started.
 	BuiltInLock bool `json:"-"`
 	// Failover is how long the system may be unavailable after it has lost its leader, or 0 if that is unknown.
@@ -323,7 +325,7 @@ func (m *measure) all() {
 	if slices.Contains(m.h.Fs(), "acquire") {
 		m.contention()
 		m.expired()
-		m.heldAcrossRestart(!m.o.BuiltInLock, longerHolds)
+		m.heldAcrossRestart("", longerHolds)
 	} else {
 		m.overlap()
 	}

@@ -57,8 +57,13 @@ func TestALockMustBeHeldAcrossALossyRestart(t *testing.T) {
 		"A has released before":         {run: restarted{"restart", two, 9 * s, 3 * s, 5 * s}, options: lossy, missing: true},
 		"B asks only during the outage": {run: restarted{"restart", two, 9 * s, 8 * s, 3 * s}, options: lossy, missing: true},
 		"a majority keeps running":      {run: restarted{"restart", one, 3 * s, 8 * s, 5 * s}, options: lossy},
-		"the servers keep their data":   {run: restarted{"restart", two, 3 * s, 8 * s, 5 * s}},
-		"a kill outlasts the lease":     {run: restarted{"kill", two, 3 * s, 8 * s, 5 * s}, options: lossy, note: true},
+		"the settings promise the data": {run: restarted{"restart", two, 3 * s, 8 * s, 5 * s}, missing: true},
+		"an older run trusts them":      {run: restarted{"restart", two, 3 * s, 8 * s, 5 * s}, options: coverage.Options{Version: 5}},
+		"so does a test of the servers": {run: restarted{"restart", two, 3 * s, 8 * s, 5 * s}, options: coverage.Options{BuiltInLock: true}},
+		"the lock has fencing tokens":   {run: restarted{"restart", two, 3 * s, 8 * s, 5 * s}, options: coverage.Options{Fenced: true}},
+		"a kill outlasted an old lease": {
+			run: restarted{"kill", two, 3 * s, 8 * s, 5 * s}, options: coverage.Options{LossyRestart: true, Version: 5}, note: true,
+		},
 		"an older run keeps its rules": {
 			run: restarted{"restart", two, 3 * s, 8 * s, 5 * s}, options: coverage.Options{LossyRestart: true, Version: 4},
 		},

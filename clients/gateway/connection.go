@@ -115,6 +115,7 @@ func (c *connection) copy(ctx context.Context, side wire.Side, from net.Conn, st
 		if side == wire.Server && err == nil && c.divert(chunk[:n]) {
 			continue
 		}
+		time.Sleep(time.Duration(c.gateway.latency.Load()))
 		c.stall(ctx)
 		paused = side == wire.Client && !paused && errors.Is(err, os.ErrDeadlineExceeded)
 		c.mu.Lock()

@@ -8,6 +8,8 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/faultline-dev/faultline/clients/wire"
 	"github.com/faultline-dev/faultline/internal/base/relay"
@@ -23,6 +25,8 @@ type Gateway struct {
 	ctx   context.Context //nolint:containedctx // the lifetime of all connections
 	stop  context.CancelFunc
 	tasks sync.WaitGroup
+
+	latency atomic.Int64 // see SetLatency
 
 	mu     sync.Mutex
 	open   map[*connection]bool // with a sync.Map, each package that can reach a Gateway would compile that type again
@@ -59,6 +63,9 @@ func (g *Gateway) Readdress(routes wire.Routes) {
 	defer g.mu.Unlock()
 	g.routes = routes
 }
+
+// SetLatency delays the bytes of all connections, in each direction. 0 ends that.
+func (g *Gateway) SetLatency(oneWay time.Duration) { g.latency.Store(int64(oneWay)) }
 
 func (g *Gateway) serve(l net.Listener, to string) {
 	context.AfterFunc(g.ctx, func() { _ = l.Close() })

@@ -62,6 +62,9 @@ func NewTests(parts spec.Parts, base spec.Test) (s *Tests, err error) {
 	}
 	s = &Tests{parts: parts, base: base.Clone(), speed: parts.Examined.Speed()}
 	s.base.Nemesis = "none"
+	if base.Client != "" && base.Nemesis == "" { // the search of the program's requests holds a lock across a restart
+		s.base = spec.WithShortHolds(s.base)
+	}
 	if i := slices.IndexFunc(parts.Environments, func(e clients.Environment) bool { return e.Images }); i >= 0 && base.On == "" {
 		// Only containers show crash points.
 		if _, err := job.Resolve(parts, spec.Test{System: base.System, On: parts.Environments[i].Name, Nemesis: "none"}); err == nil {

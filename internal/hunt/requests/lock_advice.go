@@ -30,6 +30,10 @@ func (s *programSearch) explainLock(o *findings.Occurrence, a *attempt, folder *
 			Lease: s.workload.Lease, Sharing: t.Promise.Shared || t.Promise.Permits > 1,
 		}
 		found = run.Of(o.Example.Anomaly)
+		unexplained := found.Effect == "" || found.Effect == culprit.Admitted
+		if unexplained && a.faultless() && a.Renews && !a.DeadWaiter && run.HasLapsed(o.Example.Anomaly) {
+			found = culprit.Culprit{Effect: culprit.Lapsed}
+		}
 	}
 	o.Scenario.Request, o.Scenario.Damage = found.Request, found.Sentence
 	o.Scenario.Exchanges = sequence.MarkDamage(o.Scenario.Exchanges, found.Request)
@@ -71,6 +75,12 @@ func fixOfLock(o findings.Occurrence, found culprit.Culprit, a *attempt) string 
 	case found.Effect == culprit.Retaken:
 		return "Let a renewal succeed only if the lock still exists and has this owner. " +
 			"Otherwise tell the holder (lost)."
+	case found.Effect == culprit.Lapsed:
+		return "The renewals have not kept the lease alive. Let each renewal extend the lease to its full length from " +
+			"the present time, and send it well before the lease ends. If nothing renews the lease, declare renews: false."
+	case o.Anomaly == locks.DoubleHold && o.Limitation == "" && a.scenario.Restarts:
+		return "The first lease had not ended, and the settings of the servers promise to keep their data. Check that " +
+			"the servers start again with their files, and that a client does not remove its lock when it reconnects."
 	case o.Anomaly == locks.DoubleHold && o.Limitation == "" && a.scenario.Behind && !a.faultless():
 		return "If a look at the queue fails, repeat it or give up. An error does not mean that nobody is ahead."
 	case o.Anomaly == locks.DoubleHold && o.Limitation == "" && a.DeadWaiter:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker/cause/guarantee"
 	"github.com/faultline-dev/faultline/internal/explain/findings"
+	"github.com/faultline-dev/faultline/internal/hunt/requests/scenario"
 	"github.com/faultline-dev/faultline/internal/hunt/requests/scenariorun"
 	"github.com/faultline-dev/faultline/internal/hunt/search"
 	"github.com/faultline-dev/faultline/internal/run/intercept"
@@ -21,31 +22,40 @@ import (
 const (
 	// lossTries is how often servers that may lose a lock get the chance. They may sync it just before the power fails.
 	lossTries = 3
-	// restartsPerLease makes a lease outlast a restart that is slower than the one that was measured.
-	restartsPerLease = 2
 	// lossTime is added to the time of the search, of which the second faults may have used the rest.
 	lossTime = 2 * time.Minute
 )
 
-// tryLoss lets the servers lose what they have not synced while A holds a lock. That needs a cluster of its own, since
-// only this case needs disks that can fail, and a lease that outlasts a restart.
-func (s *programSearch) tryLoss(ctx context.Context, baselines []*attempt) error {
-	c, ok := s.lossCase(baselines)
-	if !ok || ctx.Err() != nil || !s.wantsLoss(c) {
+// tryLosses restarts the servers, and then cuts their power, while A holds a lock. These cases need a cluster of their
+// own, since only they need a lease that outlasts a restart, and disks that can fail.
+func (s *programSearch) tryLosses(ctx context.Context, baselines []*attempt) error {
+	cases := slices.DeleteFunc(s.lossCases(baselines), func(c faultCase) bool { return !s.wantsLoss(c) })
+	for len(cases) > 0 && ctx.Err() == nil {
+		last := cases[len(cases)-1] // the cluster of a power cut also allows a restart
+		err := s.moveFor(ctx, last)
+		if err == nil {
+			break
+		}
+		if last.servers != powerCut && ctx.Err() == nil {
+			return err
+		}
+		s.noteImpossible(last.servers, err)
+		cases = cases[:len(cases)-1]
+	}
+	for _, c := range cases {
+		if err := s.tryLoss(ctx, c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// tryLoss plays one of the lossCases.
+func (s *programSearch) tryLoss(ctx context.Context, c faultCase) error {
+	if ctx.Err() != nil || !s.possible(c) {
 		return nil //nolint:nilerr // an interrupted search ends without an error
 	}
-	j, err := s.lossJob(c)
-	if err == nil {
-		err = s.moveTo(ctx, j)
-	}
-	if err != nil {
-		s.noteImpossible(c.servers, err)
-		return nil
-	}
-	if !s.possible(c) {
-		return nil
-	}
-	s.core.Progress("trying a %s", c.servers)
+	s.core.Progress("trying a %s during a long hold", c.servers)
 	s.Until = s.core.Elapsed() + lossTime
 	loss := s.add(serverFaults, []faultCase{c})
 	if err := s.require(loss); err != nil {
@@ -53,7 +63,8 @@ func (s *programSearch) tryLoss(ctx context.Context, baselines []*attempt) error
 	}
 	for range lossTries {
 		loss[0].result = search.Result{}
-		if err := s.tryTogether(ctx, loss); err != nil {
+		// A rival may still wait for the lock of an earlier try.
+		if err := errors.Join(s.replacePrograms(), s.tryTogether(ctx, loss)); err != nil {
 			return err
 		}
 		if !s.deservesAnotherTry(loss[0]) {
@@ -69,23 +80,27 @@ func (s *programSearch) deservesAnotherTry(a *attempt) bool {
 	if !a.outcome().Decided() {
 		return a.Broken != nil
 	}
-	return classify.LossyPowerCut(s.servers) && a.outcome() != verdict.Violated && !a.showsLoss()
+	return a.servers != restart && classify.LossyPowerCut(s.servers) && a.outcome() != verdict.Violated && !a.showsLoss()
 }
 
-// lossCase returns the case in which the servers lose data, if the program is a lock that works without faults.
-func (s *programSearch) lossCase(baselines []*attempt) (_ faultCase, ok bool) {
-	i := slices.IndexFunc(baselines, func(b *attempt) bool { return b.scenario.Holds })
-	if i < 0 || !s.isLock() {
-		return faultCase{}, false
+// lossCases returns the cases in which the servers could lose a lock, if the program is a lock that works without faults.
+func (s *programSearch) lossCases(baselines []*attempt) (all []faultCase) {
+	if !s.isLock() || !slices.ContainsFunc(baselines, func(b *attempt) bool { return b.scenario.Holds }) {
+		return nil
 	}
-	c := faultCase{scenario: baselines[i].scenario, servers: powerCut}
-	v := variant{fault: "disk:lose-unsynced", side: atHolder, words: "all servers lose power %s", lasts: moment}
-	if s.restartKind() == lossyRestart {
-		c.servers, v.fault, v.words = lossyRestart, "kill:all", "all servers restart %s"
+	add := func(kind serverFault, fault, words string) {
+		v := variant{fault: fault, side: atHolder, words: words, lasts: moment}
+		all = append(all, faultCase{scenario: scenario.AcrossRestart(), servers: kind, injections: []injection{{v, intercept.Entry{}}}})
 	}
-	c.injections = []injection{{v, intercept.Entry{}}}
-	return c, true
+	add(s.restartKind(), "kill:all", "all servers restart %s")
+	if s.restartKind() == restart { // otherwise the restart loses as much
+		add(powerCut, "disk:lose-unsynced", "all servers lose power %s")
+	}
+	return all
 }
+
+// outlastsRestart reports whether a lock was held across a restart. Without that verdict, its run is undecided.
+func (a *attempt) outlastsRestart() bool { return a.scenario.Restarts && a.outcome().Decided() }
 
 // wantsLoss reports whether the case is possible, and worth a new cluster.
 func (s *programSearch) wantsLoss(c faultCase) bool {
@@ -113,37 +128,26 @@ func (a *attempt) showsLoss() bool {
 }
 
 // lossJob returns the job for a cluster that can play the case. A second holder shows only within the lease of the
-// first. So if the servers may lose the lock, the lease outlasts their restart, unless the user has chosen it.
+// first. So the lease outlasts a restart, unless the user has chosen it.
 func (s *programSearch) lossJob(c faultCase) (job.Job, error) {
 	t := s.job.Given()
 	t.Plan, t.Nemesis, t.Time = c.plan(), "", 0
 	// ZooKeeper never starts again if it loses the files of its first start, which is no fault of the lock.
 	t.Options[spec.FirstStartOption] = cmp.Or(t.Options[spec.FirstStartOption], "false")
-	if classify.LossyPowerCut(s.servers) && t.Options["ttl"] == "" {
-		t.Options["ttl"] = (s.workload.Lease + restartsPerLease*s.restartTime()).Round(time.Second).String()
-	}
+	t.Options["ttl"] = cmp.Or(t.Options["ttl"], scenario.RestartLease.String())
 	j, err := job.Resolve(s.core.Parts, t)
-	if err != nil {
+	if err != nil || c.servers != powerCut {
 		return j, err
 	}
 	return j, j.Unsurvived()
 }
 
-// restartTime returns how long the slowest immediate restart of all servers has taken.
-func (s *programSearch) restartTime() (longest time.Duration) {
-	for _, a := range s.attempts {
-		if a.servers != s.restartKind() || a.injections[0].lasts != moment {
-			continue
-		}
-		for _, f := range a.Faults {
-			longest = max(longest, f.End-f.Start)
-		}
+// moveFor replaces the cluster and the programs by those that a case needs. After an error of its start, the old ones stay.
+func (s *programSearch) moveFor(ctx context.Context, c faultCase) error {
+	j, err := s.lossJob(c)
+	if err != nil {
+		return err
 	}
-	return longest
-}
-
-// moveTo replaces the cluster and the programs by those of another job. After an error of its start, the old ones stay.
-func (s *programSearch) moveTo(ctx context.Context, j job.Job) error {
 	next, err := scenariorun.StartCluster(ctx, s.core.Session, j)
 	if err != nil {
 		return err

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/cause/guarantee"
 	"github.com/faultline-dev/faultline/checker/locks"
 	"github.com/faultline-dev/faultline/clients"
@@ -34,8 +34,10 @@ func TestTheSettingsOfTheServersDecideHowTheyLoseData(t *testing.T) {
 	} {
 		s, _ := lockSearch()
 		s.servers.Risks = job.Risks(recorded.Redis(), "8.8.0", c.settings, "")
-		loss, ok := s.lossCase(s.attempts)
-		if !ok || loss.situation(s.program) != c.row || !strings.Contains(loss.plan(), c.fault) {
+		cases := s.lossCases(s.attempts)
+		s.add(serverFaults, cases)[0].result.Case.Outcome = verdict.Passed
+		loss := cases[len(cases)-1]
+		if loss.situation(s.program) != c.row || !strings.Contains(loss.plan(), c.fault) {
 			t.Errorf("%v: tries %s", c.settings, loss.plan())
 		}
 		rows := s.situations()
@@ -50,14 +52,33 @@ func TestTheSettingsOfTheServersDecideHowTheyLoseData(t *testing.T) {
 	}
 }
 
-func TestOnlyAnImmediateRestartGivesTheTimeOfARestart(t *testing.T) {
+func TestARestartIsSafeOnlyIfALockWasHeldAcrossIt(t *testing.T) {
 	s, _ := lockSearch()
-	for lasts, took := range map[time.Duration]time.Duration{moment: 3 * time.Second, 4 * time.Second: 7 * time.Second} {
-		restarts := s.add(serverFaults, s.atRequests(s.attempts[:1], restart, "kill:all", "", lasts))
-		restarts[0].Faults = []rundir.Fault{{Start: time.Second, End: time.Second + took}}
+	s.servers.Risks = job.Risks(recorded.Redis(), "8.8.0", options.Values{"fsync": "always"}, "")
+	for _, a := range s.add(serverFaults, s.atRequests(s.attempts[:1], restart, "kill:all", "", moment)) {
+		a.result.Case.Outcome = verdict.Passed
 	}
-	if got := s.restartTime(); got != 3*time.Second {
-		t.Errorf("a restart takes %v", got)
+	held := s.add(serverFaults, s.lossCases(s.attempts))[0]
+	for _, outcome := range []verdict.Outcome{verdict.Pending, verdict.Undecided, verdict.Passed} {
+		held.result.Case.Outcome = outcome
+		for _, row := range []string{serversRestart, guarantee.InRestart} {
+			if why := s.untestableRow(row); (why == "") != (outcome == verdict.Passed) {
+				t.Errorf("after a long hold that is %s, %q is not tested because of %q", outcome, row, why)
+			}
+		}
+	}
+}
+
+func TestNoOtherRestartMakesUpForAHoldThatWasTooShort(t *testing.T) {
+	s, _ := lockSearch()
+	other := s.add(serverFaults, s.atRequests(s.attempts[:1], restart, "kill:all", "", moment))[0]
+	held := s.add(serverFaults, s.lossCases(s.attempts))[0]
+	passed := verdict.Case{Search: Name, Outcome: verdict.Passed, More: 9}
+	tooShort := verdict.Case{Search: Name, Outcome: verdict.Undecided}
+	other.account(&passed)
+	held.account(&tooShort)
+	if c := verdict.Conclude(verdict.Ledger{Cases: []verdict.Case{passed, tooShort}}); c.Verdict != checker.Unknown {
+		t.Errorf("%+v", c)
 	}
 }
 
@@ -81,7 +102,7 @@ func TestALossIsNotTriedAgainOnServersThatMayBeDead(t *testing.T) {
 	}
 }
 
-func TestAPowerCutSparesTheFilesOfTheFirstStart(t *testing.T) {
+func TestAPowerCutHasALongLeaseAndSparesTheFilesOfTheFirstStart(t *testing.T) {
 	parts := spec.Parts{
 		Systems: []clients.System{recorded.Redis()}, Workloads: []workloads.Workload{lock.Workload()}, Faults: faults.All(),
 		Environments: []clients.Environment{{Name: "docker", Images: true, Runs: func(clients.System) error { return nil }}},
@@ -92,8 +113,10 @@ func TestAPowerCutSparesTheFilesOfTheFirstStart(t *testing.T) {
 	}
 	s, _ := lockSearch()
 	s.job, s.core = j, &search.Core{Lab: search.Lab{Parts: parts}}
-	loss, _ := s.lossCase(s.attempts)
-	if j, err = s.lossJob(loss); err != nil || !j.SyncsSetup() {
+	if j, err = s.lossJob(s.lossCases(s.attempts)[1]); err != nil || !j.SyncsSetup() {
 		t.Errorf("the job does not sync the first start: %v", err)
+	}
+	if ttl := j.Test().Options["ttl"]; ttl != "1m0s" {
+		t.Errorf("the lease is %s", ttl)
 	}
 }

@@ -75,9 +75,10 @@ func (a *attempt) account(c *verdict.Case) {
 	}
 }
 
-// parts names what the single fault of a case tests, the most specific first.
+// parts names what the single fault of a case tests, the most specific first. No other case can stand in for a hold
+// across a restart.
 func (c faultCase) parts() []string {
-	if c.faultless() {
+	if c.faultless() || c.scenario.Restarts {
 		return nil
 	}
 	if len(c.injections) == 0 || c.servers != "" {

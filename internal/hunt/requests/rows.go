@@ -131,6 +131,8 @@ func (s *programSearch) untestableRow(row string) string {
 		return "no harm was seen, but the system documents that a restart can lose writes"
 	case (row == powerFails || row == guarantee.InRestart && s.isLock()) && classify.LossyPowerCut(s.servers):
 		return "no harm was seen, but the system documents that a power cut can lose writes"
+	case restarts && s.isLock() && !slices.ContainsFunc(s.attempts, (*attempt).outlastsRestart):
+		return "no lock was held across a restart"
 	case failsOver && classify.LossyFailover(s.job.About()):
 		return "no harm was seen, but the system documents that a fail-over can lose writes"
 	case row == guarantee.PausedHolder && s.workload.Promise.Permits > 1:

@@ -158,7 +158,7 @@ func (s *programSearch) tryFaults(ctx context.Context, baselines []*attempt) err
 	if err := s.confirm(ctx); err != nil {
 		return err
 	}
-	return s.tryLoss(ctx, baselines)
+	return s.tryLosses(ctx, baselines)
 }
 
 // add returns an attempt for each case.
@@ -204,7 +204,9 @@ func (s *programSearch) adopt(all []*attempt) error {
 func (s *programSearch) record(ctx context.Context) (sound []*attempt, _ error) {
 	var cases []faultCase
 	for _, x := range scenario.All(s.workload) {
-		cases = append(cases, faultCase{scenario: x})
+		if !x.Restarts { // tryLosses plays that one
+			cases = append(cases, faultCase{scenario: x})
+		}
 	}
 	baselines := s.add(noFaults, cases)
 	first := baselines[0]

@@ -81,6 +81,7 @@ func (j Job) Record() rundir.Test {
 		Scenario: j.plan.Scenario, Services: j.recordedRoles(), CrashState: j.crash.describe(),
 		FirstStart: j.testsFirstStart(), Preflight: j.preflight(), Binary: t.Binary, Config: t.Config, MaxOutage: t.MaxOutage,
 	}
+	r.Coverage.ShortHolds = spec.HasShortHolds(j.given)
 	if slices.Contains(j.drawn, rundir.DrawnFaults) {
 		r.Coverage.Faults = []string{"none"} // the user has not requested any fault
 	}

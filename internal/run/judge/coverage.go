@@ -28,10 +28,10 @@ func coverageOf(w workloads.Workload, t rundir.Test) checker.Checker {
 	need := t.Coverage
 	need.Nodes, need.Failover = t.Serving(), t.About.Failover
 	need.LossyRestart, need.LossyPowerCut = mayLoseLocks(t)
-	need.BuiltInLock = t.Addresses == "" && t.Client == ""
+	need.BuiltInLock, need.Fenced = t.Addresses == "" && t.Client == "", t.Promise.Lock == string(locks.FencedData)
 	if t.Scenario != "" {
 		return fixedRules(func(h *history.History) ([]coverage.Rule, []string) {
-			ofRestarts, notes := coverage.RestartRules(h, need)
+			ofRestarts, notes := coverage.RestartRules(h, need, t.Scenario)
 			return slices.Concat(scenarioRules(h, need.Faults), ofRestarts), notes
 		})
 	}

@@ -208,6 +208,37 @@ func TestAScenarioWarnsOfAKillThatOutlastsTheLease(t *testing.T) {
 	}
 }
 
+func TestARunWhoseOnlyFaultsOutlastItsLeasesHasNoVerdict(t *testing.T) {
+	const kill = `1 n1 acquire k {"lease_ns":2000000000}; 2-6 kill n1+n2+n3; 8 n2 acquire k {}`
+	const advice = "use the fault restart with --opt ttl=30s and --opt hold=30s"
+	for more, isRequired := range map[string]bool{"": true, "; 9-10 pause n1": false} {
+		e := evidenceOf(t, kill+more)
+		e.Test.Client = "lock"
+		r := coverageOf(lock.Workload(), e.Test).Check(t.Context(), e.History)
+		if strings.Contains(r.Reason, advice) != isRequired || strings.Contains(fmt.Sprint(r.Notes), advice) == isRequired {
+			t.Errorf("with %q: got %q with the notes %q", more, r.Reason, r.Notes)
+		}
+	}
+}
+
+func TestTheScenarioOfARestartNeedsAHoldThatOutlastsIt(t *testing.T) {
+	const kill = `1 n1 acquire k {"ttl_ns":12000000000,"lease_ns":12000000000}; 2-3 kill n1+n2+n3;`
+	for later, want := range map[string]string{
+		`8 n2 acquire spare {}; 9 n2 acquire! k {}`:  "",
+		`3 n1 release k {"lost_ns":2100000000}`:      "",
+		`7 n1 release k {"lost_ns":6000000000}`:      "no lock was held across kill",
+		`9 n2 acquire! k {"raised":true}`:            "no lock was held across kill",
+		`14 n2 acquire spare {}; 15 n2 acquire k {}`: "which took 12s, so servers that lose their locks would pass: use --opt ttl=24s",
+	} {
+		e := evidenceOf(t, kill+later)
+		e.Test.Scenario, e.Test.Client = coverage.RestartScenario, "lock"
+		r := coverageOf(lock.Workload(), e.Test).Check(t.Context(), e.History)
+		if !strings.Contains(r.Reason, want) || (r.Verdict == checker.Valid) != (want == "") {
+			t.Errorf("%s: got %v: %s", later, r.Verdict, r.Reason)
+		}
+	}
+}
+
 func TestABuiltInLockMustBeHeldAcrossALossyRestartToo(t *testing.T) {
 	const restart = `1 n1 acquire k {"lease_ns":9000000000}; 2-6 restart n1+n2+n3;`
 	const missing = "no lock was held across restart, which took 5s, so servers that lose their locks would pass: " +

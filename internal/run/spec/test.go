@@ -67,6 +67,8 @@ type Test struct { //nolint:recvcheck // Fields sets the fields
 	realLines map[string]string
 	// zeroSeed is true if WithSeed has set the seed 0.
 	zeroSeed bool
+	// shortHolds is set by WithShortHolds.
+	shortHolds bool
 }
 
 // NoLimit is the value of Rate for as many operations as possible.
@@ -100,6 +102,15 @@ func WithSomeSeed(t Test) Test {
 	}
 	return t.WithSeed(seeds.Random())
 }
+
+// WithShortHolds returns a test that need not hold a lock across a restart, because its caller tests that in another run.
+func WithShortHolds(t Test) Test {
+	t.shortHolds = true
+	return t
+}
+
+// HasShortHolds reports whether the test comes from WithShortHolds.
+func HasShortHolds(t Test) bool { return t.shortHolds }
 
 // WithFailover returns a copy of the test that says how long a fail-over takes.
 func WithFailover(t Test, takes time.Duration) Test {

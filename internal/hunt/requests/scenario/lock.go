@@ -47,7 +47,8 @@ type lockScript struct {
 	taken     bool // the rivals hold the lock when A asks for it
 	insists   bool // they keep it until A may have given up
 	abandoned bool // a client that held the lock was killed, and its lease has ended
-	diesLate  bool // A is killed at the end of a long hold
+	// own, if set, replaces the usual course of a script.
+	own func(*lockPlay, context.Context) error
 	// modes has a letter for A and one for its rivals: r to read, w to write.
 	modes string
 }
@@ -85,12 +86,18 @@ func lockScenarios(p checker.Promise, lease time.Duration) (all []Scenario) {
 			all = append(all, s.Scenario)
 		}
 	}
-	more := []lockScript{{Scenario: Scenario{Name: "long-wait", Doc: longWaitDoc, Lengthy: true}, taken: true}}
+	more := []lockScript{
+		{Scenario: Scenario{Name: "long-wait", Doc: longWaitDoc, Lengthy: true}, taken: true},
+		{Scenario: AcrossRestart(), own: (*lockPlay).holdAcrossRestart},
+	}
 	if p.Renews { // otherwise no holder outlasts the place of a waiter
 		behind := Scenario{Name: "behind", Doc: "A waits behind a waiter that was killed", Like: contended}
 		behind.Behind, behind.Kills = true, true
 		lateDeath := Scenario{Name: "late-death", Doc: lateDeathDoc, Lengthy: true, Kills: true}
-		more = append(more, lockScript{Scenario: behind, taken: true}, lockScript{Scenario: lateDeath, diesLate: true})
+		more = append(more,
+			lockScript{Scenario: behind, taken: true},
+			lockScript{Scenario: lateDeath, own: (*lockPlay).dieLate},
+			lockScript{Scenario: Scenario{Name: "latency", Doc: latencyDoc, Lengthy: true}, own: (*lockPlay).holdWithLatency})
 	}
 	if p.Reentrant {
 		nested := Scenario{Name: "nested", Doc: "A takes its lock again while it holds it", Like: free, Nests: true}
@@ -154,8 +161,8 @@ func (s lockScript) run(ctx context.Context, p *play) error {
 		return err
 	}
 	l.requests.Watch(!s.Lengthy)
-	if s.diesLate {
-		return l.dieLate(ctx)
+	if s.own != nil {
+		return s.own(l, ctx)
 	}
 	l.waitEnd.Store(int64(l.now() + longWait))
 	l.a.start(func() { l.victim(ctx) })

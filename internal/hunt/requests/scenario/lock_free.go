@@ -78,13 +78,18 @@ func (l *lockPlay) available() *locker {
 
 // spare shows that a client works, with a lock that nobody has used.
 func (l *lockPlay) spare(ctx context.Context, x *locker) bool {
+	return l.getsNewLock(ctx, x, l.final(locks.Spare))
+}
+
+// getsNewLock is like spare, with other fields of the acquire.
+func (l *lockPlay) getsNewLock(ctx context.Context, x *locker, fields map[string]any) bool {
 	limit := warmUpMost
 	if slices.ContainsFunc(l.requests.Faults(), intercept.Fault.OfNodes) {
 		limit = reconnectMost
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	for !x.visit(ctx, fmt.Sprint(locks.Spare, l.Unique()), l.final(locks.Spare)) {
+	for !x.visit(ctx, fmt.Sprint(locks.Spare, l.Unique()), fields) {
 		if wait.Sleep(ctx, retryEvery) != nil {
 			return false
 		}

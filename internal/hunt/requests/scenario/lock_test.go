@@ -168,10 +168,10 @@ func TestCorrectLocksPassEveryScenario(t *testing.T) {
 		service   *lockService
 		scenarios int
 	}{
-		"lease":      {&lockService{}, 7},
-		"renewing":   {&lockService{renews: true}, 7},
-		"semaphore":  {&lockService{permits: 2}, 7},
-		"read-write": {&lockService{readers: true}, 25},
+		"lease":      {&lockService{}, 8},
+		"renewing":   {&lockService{renews: true}, 8},
+		"semaphore":  {&lockService{permits: 2}, 8},
+		"read-write": {&lockService{readers: true}, 26},
 	} {
 		all := scenario.All(c.service.play("").instance(t))
 		if len(all) != c.scenarios {
@@ -257,5 +257,25 @@ func TestShortTimeoutsGiveUpEarlierOnAStuckLock(t *testing.T) {
 	normal, shortened := service.play("abandoned").run(t).took, short.run(t).took
 	if normal <= patience || shortened >= patience {
 		t.Errorf("took %v, and %v with short timeouts; the checker's patience is %v", normal, shortened, patience)
+	}
+}
+
+func TestServersThatForgetTheirLocksInARestartAreFound(t *testing.T) {
+	for _, service := range []*lockService{{}, {renews: true}, {permits: 2}} {
+		for forgets, want := range map[bool]string{true: locks.DoubleHold, false: ""} {
+			p := service.play("restart")
+			server := p.open(nil).(*lockClient).lockService
+			p.options = map[string]string{"ttl": scenario.RestartLease.String()}
+			p.restart = func() {
+				time.Sleep(10 * time.Second)
+				if forgets {
+					clear(server.grants)
+				}
+			}
+			got := p.run(t)
+			if got.err != nil || got.anomalies != want || got.verdict == checker.Unknown || got.took > 15*time.Second {
+				t.Errorf("forgets %t: %v %q after %v, error %v: %q", forgets, got.verdict, got.anomalies, got.took, got.err, got.outcomes())
+			}
+		}
 	}
 }

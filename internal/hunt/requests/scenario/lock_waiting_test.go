@@ -23,6 +23,8 @@ const (
 	shortensByWait    = "subtracts the wait from its lease"
 	retakes           = "takes a free lock again in a renewal"
 	addsToLease       = "adds a lease to what is left in each renewal"
+	fallsBehind       = "moves the end of its lease by the pause between two renewals"
+	renewsLate        = "renews its lease just before the end"
 	innerReleaseFrees = "is freed by a nested release"
 	innerReleaseStops = "stops its renewals in a nested release"
 	refusesHolder     = "refuses a nested acquire"
@@ -116,11 +118,18 @@ func (c *waitingClient) Acquire(ctx context.Context, key, owner string, ttl time
 }
 
 func (c *waitingClient) renew(ctx context.Context, key, owner string, ttl time.Duration, givesUp bool) {
-	lease := ttl
-	for time.Sleep(ttl / 4); ctx.Err() == nil; time.Sleep(ttl / 4) {
+	lease, pause, end := ttl, ttl/4, time.Now().Add(ttl)
+	if c.bug == renewsLate {
+		pause = ttl * 99 / 100
+	}
+	for time.Sleep(pause); ctx.Err() == nil; time.Sleep(pause) {
 		c.send("RENEW")
-		if c.bug == addsToLease {
-			lease += ttl - ttl/4
+		switch c.bug {
+		case addsToLease:
+			lease += ttl - pause
+		case fallsBehind:
+			end = end.Add(pause)
+			lease = time.Until(end)
 		}
 		kept := !givesUp && c.server.swap(key, owner, owner, lease)
 		kept = kept || c.bug == retakes && c.server.swap(key, "", owner, ttl)
@@ -207,6 +216,19 @@ func TestALockMustBecomeFreeIfItsHolderDiesLate(t *testing.T) {
 		got := waitingLock{true, bug}.play("late-death").run(t)
 		if got.err != nil || got.anomalies != want || got.took < 35*time.Second {
 			t.Errorf("a lock that %s: %q after %v, error %v; want %q", bug, got.anomalies, got.took, got.err, want)
+		}
+	}
+}
+
+func TestOnlyLatencyShowsRenewalsThatComeTooLate(t *testing.T) {
+	for _, bug := range []string{fallsBehind, renewsLate} {
+		for name, isFound := range map[string]bool{"long": false, "long-wait": false, "latency": true} {
+			p := waitingLock{true, bug}.play(name)
+			p.options = map[string]string{"ttl": "2s"}
+			got := p.run(t)
+			if got.err != nil || (got.has(locks.FalseLoss) || got.has(locks.DoubleHold)) != isFound {
+				t.Errorf("a lock that %s, %s: %q, error %v", bug, name, got.anomalies, got.err)
+			}
 		}
 	}
 }

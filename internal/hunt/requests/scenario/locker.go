@@ -110,10 +110,15 @@ func (l *locker) work(ctx context.Context) {
 	switch h := l.hold.Load(); {
 	case h == nil:
 	case l.shared || l.play.Workload.Promise.Permits > 1:
-		_, _ = l.play.Ask(ctx, l.worker, h.operation(locks.Check, map[string]any{"works": true})) // a fault may strike here
+		l.expose(ctx, h)
 	default:
 		l.do(ctx, h.operation(locks.Update, map[string]any{"write": l.play.Unique()}))
 	}
+}
+
+// expose lets a fault begin that waits for a holder, without an update of the data.
+func (l *locker) expose(ctx context.Context, h *hold) {
+	_, _ = l.play.Ask(ctx, l.worker, h.operation(locks.Check, map[string]any{"works": true})) // relies asks again
 }
 
 // relies reports whether the client still believes that it holds the lock.

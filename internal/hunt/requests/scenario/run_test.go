@@ -36,9 +36,11 @@ type testRun struct {
 	reverted chan struct{}          // closed when the fault of the plan has ended
 	tasks    sync.WaitGroup
 	unique   atomic.Int64
-	detained atomic.Bool // the requests of client A wait
-	leaks    int         // see play
-	overtake atomic.Bool // the requests of the other clients are slow
+	detained atomic.Bool  // the requests of client A wait
+	leaks    int          // see play
+	overtake atomic.Bool  // the requests of the other clients are slow
+	latency  atomic.Int64 // of client A, in each direction
+	restart  func()       // see play
 
 	faultEvents atomic.Int64
 
@@ -67,6 +69,9 @@ func (r *testRun) Sleep(ctx context.Context, d time.Duration) error { return wai
 
 func (r *testRun) send(worker int, request string) {
 	time.Sleep(time.Millisecond)
+	if worker == intercept.Victim {
+		time.Sleep(2 * time.Duration(r.latency.Load()))
+	}
 	for worker == intercept.Victim && r.detained.Load() {
 		time.Sleep(time.Millisecond)
 	}
@@ -136,6 +141,9 @@ func (r *testRun) Do(ctx context.Context, worker int, op history.Event) (history
 
 func (r *testRun) Ask(ctx context.Context, worker int, op history.Event) (history.Reply, error) {
 	ctx = workloads.WithStall(ctx, func(ctx context.Context) context.Context {
+		if op.F == locks.Check && r.restart != nil {
+			r.restart()
+		}
 		if op.F == locks.Update && r.requests.Holding(ctx, worker) {
 			return context.WithoutCancel(ctx) // a new context tells the workload that the client was paused
 		}
@@ -200,6 +208,8 @@ func (r *testRun) Detain(int) (resume func()) {
 	}
 }
 
+func (r *testRun) SetLatency(_ int, oneWay time.Duration) { r.latency.Store(int64(oneWay)) }
+
 func (r *testRun) RecordFault(history.Event) { r.faultEvents.Add(1) }
 
 func (*testRun) Settle(context.Context) error { return nil }
@@ -226,6 +236,8 @@ type play struct {
 	options       map[string]string
 	// leaks is how often client A overtakes the other clients although it should be detained.
 	leaks int
+	// restart, if set, is called when a holder is ready for a fault without an update.
+	restart func()
 }
 
 // played is what a scenario has shown.
@@ -264,7 +276,7 @@ func (p play) run(t *testing.T) (got played) {
 		t.Fatal(err)
 	}
 	r := &testRun{workload: w, open: p.open, plan: nemesis.Plan{Scenario: p.scenario}, sessions: map[int]session{}}
-	r.leaks = p.leaks
+	r.leaks, r.restart = p.leaks, p.restart
 	if p.fault != nil {
 		r.plan.Steps = []nemesis.Step{*p.fault}
 	}

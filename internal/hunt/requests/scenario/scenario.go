@@ -59,6 +59,8 @@ type Scenario struct {
 	Behind bool
 	// Kills is set if the script itself kills a client, so that it tests a death even without a fault.
 	Kills bool
+	// Restarts is set if it is only worth playing with a restart of the servers during A's hold.
+	Restarts bool
 	// Alone is set if only A writes.
 	Alone bool
 	// Explored is set if a schedule of decisions can interleave its requests.
@@ -135,6 +137,8 @@ type Run interface {
 	Kill(worker int) error
 	// Detain holds back the requests of a worker until resume is called.
 	Detain(worker int) (resume func())
+	// SetLatency delays all that a worker sends or receives from now on.
+	SetLatency(worker int, oneWay time.Duration)
 	// Start starts the schedule of faults.
 	Start(ctx context.Context) *intercept.Interceptor
 	// RecordFault adds an event of a fault to the history.

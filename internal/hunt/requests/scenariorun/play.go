@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/runner"
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -51,7 +52,7 @@ func (c *Cluster) Play(ctx context.Context, j job.Job, runs string, o RunOptions
 		return played, err
 	}
 	t.Prefix, t.Workloads[0].Clients = fmt.Sprintf("%ss%d-", t.Prefix, number), o.Clients.Pool
-	t.Workloads[0].Record.Coverage.ShortHolds = true
+	t.Workloads[0].Record.Coverage.ShortHolds = name != coverage.RestartScenario
 	if o.SharedFault != nil {
 		t.Faults = o.SharedFault.replaceNodeFaults(t.Faults)
 	}

@@ -180,6 +180,11 @@ func (r *scriptedRun) Start(ctx context.Context) *intercept.Interceptor {
 // Detain implements scenario.Run. The history shows no fault, so the pause must be brief.
 func (r *scriptedRun) Detain(worker int) (resume func()) { return r.pool.Detain(worker) }
 
+// SetLatency implements scenario.Run.
+func (r *scriptedRun) SetLatency(worker int, oneWay time.Duration) {
+	r.pool.Gateway(worker).SetLatency(oneWay)
+}
+
 // Unique implements scenario.Run.
 func (r *scriptedRun) Unique() int64 { return r.pool.Unique() }
 

@@ -35,6 +35,8 @@ const (
 	Admitted Effect = "admitted"
 	// Ignored means that no request is to blame, since the program has ignored a refusal.
 	Ignored Effect = "ignored"
+	// Lapsed means that no request is to blame, since the renewals of a holder have let its lease end.
+	Lapsed Effect = "lapsed"
 )
 
 // A Run is a scenario that has shown an anomaly.
@@ -64,6 +66,17 @@ func (r Run) Of(a checker.Anomaly) Culprit {
 		return r.ofUnnoticedLoss(holders[0], newest)
 	}
 	return Culprit{}
+}
+
+// HasLapsed reports whether, in a double hold, a server has granted the lock anew after the end of its holder's first lease.
+func (r Run) HasLapsed(a checker.Anomaly) bool {
+	holders := r.holders(a)
+	if a.Name != locks.DoubleHold || len(holders) < 2 {
+		return false
+	}
+	earlier, newest := holders[len(holders)-2], holders[len(holders)-1]
+	grants := func(e intercept.Entry) bool { return e.Granted && names(e, r.Key) }
+	return newest.granted > earlier.granted+r.Lease && slices.ContainsFunc(r.sentIn(newest), grants)
 }
 
 // A holder is a successful acquire.

@@ -145,3 +145,18 @@ func TestWhichKeysBelongToALock(t *testing.T) {
 		}
 	}
 }
+
+func TestALeaseHasLapsedIfAServerGrantsItAnewAfterItsFirstTerm(t *testing.T) {
+	const renews = "A acquire: SET k A1 NX PX 1000 → OK (lease); A holds; A background: PEXPIREAT k 9 → 1 (lease); "
+	for lines, want := range map[string]bool{
+		renews + "wait; B acquire: SET k B1 NX PX 1000 → OK (lease); B holds": true,
+		renews + "B acquire: EVAL {set,px} k → OK (lease); B holds":           false,
+		renews + "wait; B acquire: EVAL {set,px} k → nil; B holds":            false,
+	} {
+		run, a := transcript(t, strings.Split(lines, "; "))
+		a.Name = locks.DoubleHold
+		if run.HasLapsed(a) != want {
+			t.Errorf("%s: want %t", lines, want)
+		}
+	}
+}
