@@ -56,9 +56,14 @@ func checkRecording(tb testing.TB, recording ownmodel.Recording, unfit error, li
 	for _, given := range limits {
 		limit = time.Duration(given)
 	}
+	began := time.Now()
 	checked := recording.Check(context.Background(), limit) // that of the test has ended if this is a Cleanup
 	if checked.Verdict() != checker.Valid {
+		isOutOfTime := checked.Verdict() == checker.Unknown && limit > 0 && time.Since(began) >= limit
 		lines, page := writeReport(tb, checked)
+		if isOutOfTime {
+			lines = append(lines, "To search for longer than "+limit.String()+", pass a faultlinetest.TimeLimit.")
+		}
 		tb.Errorf("%s\nRepeat: %s\n%s", strings.Join(lines, "\n"), gotest.Command(tb), page)
 		return
 	}

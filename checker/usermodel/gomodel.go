@@ -189,8 +189,7 @@ func watchHeap(bytes int64) (isFull func() bool) {
 		return int64(sample[0].Value.Uint64())
 	}
 	before := sync.OnceValue(func() int64 { return read("/memory/classes/heap/objects:bytes") })
-	// By default, Go collects garbage only when the heap has doubled.
-	return func() bool { return bytes > 0 && before()+bytes/2 < read("/gc/heap/live:bytes") }
+	return func() bool { return bytes > 0 && before()+bytes/2 < read("/gc/heap/live:bytes") } // garbage doubles the heap
 }
 
 // Verdict returns the verdict on all parts.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -58,5 +59,60 @@ func TestAnUndecidedPartSaysWhereItsSearchIsStuck(t *testing.T) {
 	const want = "the memory limit was reached. All orders that were tried got stuck at 0 → -1 of client 0, after 0 operations and with 40 timeouts open."
 	if found.Verdict != checker.Unknown || !strings.Contains(found.Reason, want) {
 		t.Errorf("got %v", found)
+	}
+}
+
+// By its own guess at the size of a state, the search would fill gigabytes before it reached this limit.
+func TestLargeStatesStayWithinTheMemoryLimit(t *testing.T) {
+	type large struct {
+		sum     int
+		ballast []byte
+	}
+	const limit, ballast = 32 << 20, 32 << 10
+	m := usermodel.GoModel{HasUnknown: true, Model: porcupine.Model{
+		Init:  func() any { return large{} },
+		Equal: func(a, b any) bool { return a.(large).sum == b.(large).sum },
+		Hash:  func(state any) uint64 { return uint64(state.(large).sum) },
+	}}
+	synctest.Test(t, func(t *testing.T) {
+		steps := 0
+		m.Step = func(state, in, out any) (bool, any) {
+			time.Sleep(time.Millisecond)
+			steps++
+			return out != -1, large{state.(large).sum + in.(int), make([]byte, ballast)}
+		}
+		r := m.Check(t.Context(), hardPart(0), usermodel.GoOptions{Budget: checker.Budget{Memory: limit, Time: 20 * time.Second}})
+		found := r.Describe(t.Context(), serial(t, "0 take 1 1"), nil)
+		if !strings.Contains(found.Reason, "the memory limit was reached") {
+			t.Errorf("got %v after %d steps", found, steps)
+		}
+	})
+}
+
+// The slow swap has failed, and so has the same output as the one whose outcome is unknown. Only that one can succeed.
+func TestAnUnknownOutcomeIsNoTwinOfASlowOperation(t *testing.T) {
+	t.Parallel()
+	m := usermodel.GoModel{HasUnknown: true, Returns: func(state, in any) any { return in == "swap" && state == 1 }}
+	m.Init = func() any { return 0 }
+	m.Step = func(state, in, out any) (bool, any) {
+		switch {
+		case in == "write":
+			return true, 1
+		case in == "read":
+			return out == state, state
+		case state == 1:
+			return out == true, 2
+		}
+		return out == false, state
+	}
+	ops := []porcupine.Operation{
+		{Input: "swap", Output: false, Return: 1000}, {Input: "swap", Output: false, Call: 1, Return: usermodel.Never},
+		{Input: "write", Call: 2, Return: 3},
+	}
+	for i := range int64(20) {
+		ops = append(ops, porcupine.Operation{Input: "read", Output: 2, Call: 4 + 2*i, Return: 5 + 2*i})
+	}
+	if got := m.Check(t.Context(), ops, usermodel.GoOptions{}).Verdict(); got != checker.Valid {
+		t.Errorf("got %v", got)
 	}
 }

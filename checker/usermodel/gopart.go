@@ -99,7 +99,7 @@ func (p *Part) problem(ctx context.Context) orders.Problem {
 	problem.HasSets = m.hasSets
 	problem.AreTwins = func(a, b int) bool {
 		x, y := &p.Operations[a], &p.Operations[b]
-		if sameInput, _ := orders.Compare(x.Input, y.Input); !sameInput {
+		if sameInput, _ := orders.Compare(x.Input, y.Input); !sameInput || m.isUnknown(x) != m.isUnknown(y) {
 			return false
 		}
 		sameOutput, _ := orders.Compare(x.Output, y.Output)

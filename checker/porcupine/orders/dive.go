@@ -70,14 +70,12 @@ func (s *search[S]) perform(t task) {
 
 // postponeOptional adds the next stage of a task that has optional calls to try.
 func (s *search[S]) postponeOptional(t task) {
-	stage, debt := t.stage+1, int32(optionalDebt)
-	if stage == freshOptional && len(s.optionalOf(t.level, stage)) > 0 {
-		debt = freshDebt
-	} else if stage == freshOptional {
+	stage := t.stage + 1
+	if stage == freshOptional && len(s.optionalOf(t.level, stage)) == 0 {
 		stage++
 	}
 	if len(s.optionalOf(t.level, stage)) > 0 {
-		heap.Push(&s.tasks.postponed, task{t.place, stage, s.tasks.debt + debt})
+		s.tasks.delay(t.place, stage, max(freshDebt, optionalDebt*(stage-freshOptional)))
 	}
 }
 
@@ -116,15 +114,13 @@ type task struct {
 
 // optionalDebt is the debt for trying optional calls. Most dead ends come from a wrong order of the last few certain
 // calls. A dive that tried the optional calls first would try all their combinations at each such dead end.
-const optionalDebt = 8
+// Each further stage adds more debt, since an old call seldom is the explanation.
+const optionalDebt = 16
 
-const (
-	// freshDebt replaces optionalDebt for the calls that were invoked since the call freshLevels earlier. A fault makes
-	// many calls time out at once, and the next result may need most of them.
-	freshDebt, freshLevels = 2, 4
-	// doubtfulDebt is for a visit that differs from an earlier one only in its optional calls. It seldom leads further.
-	doubtfulDebt = 64
-)
+// freshDebt replaces optionalDebt for the calls that were invoked since the call freshLevels earlier. A fault makes many
+// calls time out at once, and the next result may need most of them. doubtfulDebt is for a visit that differs from an
+// earlier one only in its optional calls, and so seldom leads further.
+const freshDebt, freshLevels, doubtfulDebt = 2, 4, 64
 
 func (t task) priority() int32 { return t.level - t.debt }
 
@@ -136,9 +132,8 @@ type tasks struct {
 	// batch has the tasks that were taken from both, and that come next. The most promising one is the first.
 	batch []task
 	// debt is that of the current task, and passes on to the new ones.
-	debt int32
-	// extraDebt is what a trace adds for the next visit.
-	extraDebt int32
+	debt      int32
+	extraDebt int32 // what a trace adds for the next visit
 	// stuck counts the tasks since the dive has last come further.
 	stuck int
 }
@@ -148,7 +143,7 @@ func (q *tasks) push(at place, stage int32) { q.stack = append(q.stack, task{at,
 // A wrong choice can be followed by so many orders of other calls that a dive would never come back to it. So after
 // patientTasks without progress, each further departure from a guess adds wideningDebt. Orders with few departures then
 // come first, even if they branch off earlier (Harvey & Ginsberg 1995).
-const patientTasks, wideningDebt = 512, 16
+const patientTasks, wideningDebt = 512, 8
 
 func (s *search[S]) pushWidening(at place) {
 	q := &s.tasks

@@ -6,76 +6,51 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 )
 
-// A fallback is Porcupine's search as a runner. Porcupine tries calls in the order of their invocations, and keeps the
-// states of a nondeterministic model together. A few legal orders are found sooner that way.
-//
-// If Porcupine finds no order, it has visited all that a sweep visits. So the sweep ends soon too, and has a witness.
-type fallback struct {
-	Problem
-
-	runner *runner
-	// isOver makes the model refuse all steps, which ends the search.
-	isOver bool
-}
-
-// byPorcupine gives the whole problem to Porcupine. The verdict is valid or unknown.
+// byPorcupine gives the whole problem to Porcupine, which tries calls in another order and keeps sets of states together.
+// The verdict is valid or unknown. If Porcupine finds no order, it has visited all that a sweep visits, so a sweep ends too.
 func (p Problem) byPorcupine(r *runner) Result {
-	f := &fallback{Problem: p, runner: r}
-	if int64(len(p.Spans))*f.stepBytes() > r.race.bytes { // too little even if Porcupine never goes back
+	const bytesPerWork = 16 // with each legal step, Porcupine copies and hashes a bit for each call
+	stepBytes := int64(len(p.Spans)/bitsPerByte + entryBytes + stateBytes)
+	if int64(len(p.Spans))*stepBytes > r.race.bytes { // too little even if Porcupine never goes back
 		return Result{Err: ErrMemory}
 	}
-	m := porcupine.Model{Init: func() any { return p.Init }, Step: f.step, Equal: f.equal, Hash: f.hash}
-	if !porcupine.CheckOperations(m, operationsOf(p.Spans)) {
-		return Result{Err: errNoProof}
+	isOver := false                                           // it makes the model refuse all steps, which ends the search
+	survive := func() { isOver = recover() != nil || isOver } // nobody else could recover in Porcupine's goroutine
+	spend := func(work int, state any) {
+		size := max(1, len(p.alternatives(state)))
+		r.credit -= work * size * size // a nondeterministic model compares all pairs in its set
+	}
+	m := porcupine.Model{Init: func() any { return p.Init }}
+	m.Equal = func(a, b any) bool {
+		defer survive()
+		if spend(equalWork, a); a == (ended{}) || b == (ended{}) {
+			return a == b
+		}
+		return p.Equality()(a, b)
+	}
+	m.Hash = func(state any) uint64 {
+		defer survive()
+		if p.Hash == nil || state == (ended{}) {
+			return 0
+		}
+		return p.Hash(state)
+	}
+	m.Step = func(state, input, _ any) (bool, any) { // it treats optional calls as Search.Check does
+		defer survive()
+		call, isCall := input.(int)
+		if isOver = isOver || r.proceed() != nil; isOver || !isCall || state == (ended{}) {
+			return !isOver, ended{}
+		}
+		next, legal := p.Step(state, call, nil)
+		if spend(stepWork, state); !legal || p.Spans[call].Optional() && m.Equal(state, next) {
+			return false, state
+		}
+		r.credit -= int(stepBytes / bytesPerWork)
+		isOver = isOver || r.uses(r.bytes+stepBytes) != nil
+		return true, next
+	}
+	if _, ops := (Search{Spans: p.Spans}).question(nil); !porcupine.CheckOperations(m, ops) {
+		return Result{Err: errNoVerdict}
 	}
 	return Result{Verdict: checker.Valid, IsByPorcupine: true}
-}
-
-func (f *fallback) stepBytes() int64 {
-	return int64(len(f.Spans)/bitsPerByte + entryBytes + stateBytes)
-}
-
-// survive ends the search if the model panics, since nobody else could recover in Porcupine's goroutine.
-func (f *fallback) survive() { f.isOver = recover() != nil || f.isOver }
-
-// step treats optional calls as Search.Check does.
-func (f *fallback) step(state, input, _ any) (legal bool, next any) {
-	defer f.survive()
-	f.isOver = f.isOver || f.runner.proceed() != nil
-	call, isCall := input.(int)
-	if f.isOver || !isCall || state == (ended{}) {
-		return !f.isOver, ended{}
-	}
-	next, legal = f.Step(state, call, nil)
-	f.runner.credit -= stepWork * f.weight(state)
-	if !legal || f.Spans[call].Optional() && f.equal(state, next) {
-		return false, state
-	}
-	const bytesPerWork = 16 // Porcupine copies and hashes a bit for each call
-	f.runner.credit -= int(f.stepBytes() / bytesPerWork)
-	f.isOver = f.isOver || f.runner.uses(f.runner.bytes+f.stepBytes()) != nil
-	return true, next
-}
-
-// weight is the work for a state, relative to a simple one. A nondeterministic model compares all pairs in its set.
-func (f *fallback) weight(state any) int {
-	size := max(1, len(f.alternatives(state)))
-	return size * size
-}
-
-func (f *fallback) equal(a, b any) bool {
-	defer f.survive()
-	if a == (ended{}) || b == (ended{}) {
-		return a == b
-	}
-	f.runner.credit -= equalWork * f.weight(a)
-	return f.Equality()(a, b)
-}
-
-func (f *fallback) hash(state any) uint64 {
-	defer f.survive()
-	if f.Hash == nil || state == (ended{}) {
-		return 0
-	}
-	return f.Hash(state)
 }

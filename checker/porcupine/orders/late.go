@@ -76,8 +76,8 @@ func (s *search[S]) completeOrder() (order, unfit []int) {
 			unfit = append(unfit, int(o.call))
 			continue
 		}
-		if last = step.next; step.each != nil { // any one state will do, and all together could double with each call
-			last = step.each[0]
+		if last = step.next; last.each != nil { // any one state will do, and all together could double with each call
+			last = (*last.each)[0]
 		}
 		if s.KeepsOrder {
 			order = append(order, int(o.call))

@@ -8,8 +8,13 @@ package orders
 // does, and the history is wrong. If a merged visit reaches the end, that proves nothing.
 
 // merge widens a visit, so that it also covers another one with the same done calls and state.
-func (v *visit[S]) merge(other *visit[S]) {
-	v.idle = union(&v.idle, &other.idle)
-	v.used = v.used.intersection(other.used)
-	v.usedCount = min(v.usedCount, other.usedCount)
+func (m *visited[S]) merge(v, other *visit[S]) {
+	for i := range len(v.idle) {
+		v.idle[i] |= other.idle[i]
+	}
+	v.used, v.usedCount = v.used.intersection(other.used), min(v.usedCount, other.usedCount)
+	if race := m.runner.race; !race.hasMerged { // until now, this sweep has been exact
+		race.hasMerged = true
+		race.admit(sweeping)
+	}
 }

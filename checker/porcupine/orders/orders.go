@@ -66,22 +66,18 @@ func (s Search) Order(ctx context.Context, bytes int64) []int {
 	return order[:slices.Index(order, len(s.Spans))] // that is the operation `ended`
 }
 
-// operationsOf returns the calls for Porcupine, and the operation `ended`. The input of a call is its position.
-func operationsOf(spans []Span) []porcupine.Operation {
+// question returns the model and the operations for Porcupine.
+func (s Search) question(l *Limit) (porcupine.Model, []porcupine.Operation) {
 	var last time.Duration
-	ops := make([]porcupine.Operation, len(spans), len(spans)+1)
-	for i, span := range spans {
+	ops := make([]porcupine.Operation, len(s.Spans), len(s.Spans)+1)
+	for i, span := range s.Spans {
 		ops[i] = porcupine.Operation{Input: i, Call: int64(span.From), Return: int64(span.To)}
 		last = max(last, span.From)
 		if !span.Optional() {
 			last = max(last, span.To)
 		}
 	}
-	return append(ops, porcupine.Operation{Input: ended{}, Call: int64(last + 1), Return: int64(last + 1)})
-}
-
-// question returns the model and the operations for Porcupine.
-func (s Search) question(l *Limit) (porcupine.Model, []porcupine.Operation) {
+	ops = append(ops, porcupine.Operation{Input: ended{}, Call: int64(last + 1), Return: int64(last + 1)})
 	m := l.Model(progress{state: s.Init}, func(state, input any) (bool, any) {
 		call, isCall := input.(int)
 		before, running := state.(progress)
@@ -97,7 +93,7 @@ func (s Search) question(l *Limit) (porcupine.Model, []porcupine.Operation) {
 		}
 		return true, progress{after, before.twins}
 	})
-	return m, operationsOf(s.Spans)
+	return m, ops
 }
 
 // Limit bounds the time and memory of one search.

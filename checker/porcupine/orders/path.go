@@ -2,6 +2,7 @@ package orders
 
 import (
 	"cmp"
+	"math/bits"
 	"slices"
 
 	"github.com/faultline-dev/faultline/history"
@@ -55,7 +56,7 @@ func (s *search[S]) deadEnd() *Witness {
 	cut := s.cutOf(path, culprit)
 	w := &Witness{
 		Culprit: int(culprit.call), Init: s.at(path[cut]).state.value, Before: s.at(path[len(path)-1]).state.value,
-		HasOtherStarts: s.hasOtherStarts(path[cut]), IsMerged: s.hasMerged,
+		HasOtherStarts: s.hasOtherStarts(path[cut]), IsMerged: s.isMerged(),
 	}
 	for _, at := range path {
 		w.earlierStates = append(w.earlierStates, s.at(at).state.value)
@@ -125,7 +126,10 @@ func (s *search[S]) addCalls(w *Witness, from place, isAfterCut map[int]bool) {
 	}
 	// An older optional call could take effect here too, but the search has tried that, and the reader need not.
 	// A merged visit has used further calls, but does not know which. The earliest ones stand for those.
-	unnamed := int(v.usedCount) - v.used.count()
+	unnamed := int(v.usedCount)
+	for i := 0; v.used != nil && i < len(v.used.words); i++ {
+		unnamed -= bits.OnesCount64(v.used.words[i])
+	}
 	for i, o := range s.optional[:s.invokedOptional(s.deepest)] {
 		switch {
 		case v.used.has(i):

@@ -39,8 +39,7 @@ type Problem struct {
 	// strategy is that of the main search. If isAlone is set, no other search takes turns with it.
 	strategy strategy
 	isAlone  bool
-	// turn replaces turnWork in tests.
-	turn int
+	turn     int // replaces turnWork in tests
 }
 
 // Upcoming yields the states and calls whose steps the search will probably need next.
@@ -71,19 +70,27 @@ var ErrMemory = errors.New("the memory limit was reached")
 // Find searches for a legal order. The verdict is unknown if ctx ends first, or if the search needs more than about the
 // given bytes. 0 bytes mean no limit.
 func (p Problem) Find(ctx context.Context, bytes int64) Result {
-	return decide(ctx, p, cmp.Or(bytes, math.MaxInt64))
+	p.turn = cmp.Or(p.turn, turnWork)
+	r := &race{Problem: p, stop: ctx.Err, bytes: cmp.Or(bytes, math.MaxInt64)}
+	r.main = runner{race: r, strategy: p.strategy, credit: p.turn}
+	if r.run(); r.winner.Verdict == checker.Unknown {
+		r.longest.Err = cmp.Or(context.Cause(ctx), r.longest.Err)
+		return r.longest
+	}
+	if proof, actual := r.winner.deadEnd, r.longest.deadEnd; actual != nil && proof.IsMerged && actual.Culprit == proof.Culprit {
+		actual.HasOtherStarts, r.winner.deadEnd = true, actual // a real order makes the better witness
+	}
+	return r.winner
 }
 
-// search performs the runner's search.
-func (r *runner) search() Result {
-	p := r.race.problem
+// search performs the search of one runner.
+func (p Problem) search(r *runner) Result {
 	if r.strategy == askingPorcupine {
 		return p.byPorcupine(r)
 	}
 	var required []int // see late.go
 	for {
 		t := newTimeline(p, required)
-		r.race.hasOptional = r.race.hasOptional || len(t.optional) > 0
 		result, unfit := p.findOn(r, t)
 		t.release()
 		if len(unfit) == 0 {

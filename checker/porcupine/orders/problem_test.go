@@ -283,6 +283,56 @@ func agreeWithPorcupine(t *testing.T, histories uint64) {
 	}
 }
 
+// tightMachine is a correct counter whose timeouts all take effect, some of them late. So an order fails in the end if it
+// has explained an early read with the wrong timeouts, and a merge must not forget the right ones.
+func tightMachine(rng *rand.Rand) (m machine) {
+	const calls, states = 14, 80
+	addKind := func(row func(state int) int, span orders.Span) {
+		next := make([]int, states)
+		for state := range next {
+			next[state] = row(state)
+		}
+		kind := slices.IndexFunc(m.table, func(other []int) bool { return slices.Equal(other, next) })
+		if kind < 0 {
+			kind, m.table = len(m.table), append(m.table, next)
+		}
+		m.spans, m.kinds = append(m.spans, span), append(m.kinds, kind)
+	}
+	sum := 0
+	for now := range time.Duration(calls) {
+		span := orders.Span{From: now - time.Duration(rng.IntN(3)), To: now + time.Duration(rng.IntN(3))}
+		if rng.IntN(3) == 0 || now == calls-1 {
+			addKind(func(state int) int { return map[bool]int{true: state, false: illegal}[state == sum] }, span)
+			continue
+		}
+		if rng.IntN(5) > 0 {
+			span = orders.Span{From: now - time.Duration(rng.IntN(calls)), To: history.Forever}
+		}
+		delta := 1 + rng.IntN(5)
+		sum += delta
+		addKind(func(state int) int { return min(state+delta, states-1) }, span)
+	}
+	return m
+}
+
+func neverRefuteTightHistories(t *testing.T, histories uint64) {
+	t.Helper()
+	var merged uint64
+	for seed := range histories {
+		m := tightMachine(rand.New(rand.NewPCG(seed, 0)))
+		switch m.problem(forms[0]).Only(orders.Merging).Find(t.Context(), 0).Verdict {
+		case checker.Invalid:
+			t.Fatalf("seed %d: merged orders refute the correct history %+v", seed, m)
+		case checker.Unknown:
+			merged++
+		default:
+		}
+	}
+	if merged < histories/2 {
+		t.Errorf("orders were merged in only %d of %d histories", merged, histories)
+	}
+}
+
 // flawOf says what is wrong with a witness. Merged orders may pass a few returns that no real order passes.
 func (m machine) flawOf(f form, w orders.Witness) string {
 	switch now := m.spans[w.Culprit].To; {
@@ -299,13 +349,15 @@ func (m machine) flawOf(f form, w orders.Witness) string {
 func TestTheSearchAgreesWithPorcupine(t *testing.T) {
 	t.Parallel()
 	agreeWithPorcupine(t, 2000)
+	neverRefuteTightHistories(t, 2000)
 }
 
 // `make agree` sets FAULTLINE_HISTORIES.
 func TestTheSearchAgreesWithPorcupineOnManyHistories(t *testing.T) {
 	scope.Slow(t)
 	histories, _ := strconv.ParseUint(os.Getenv("FAULTLINE_HISTORIES"), 10, 64)
-	agreeWithPorcupine(t, cmp.Or(histories, 10_000))
+	t.Run("random", func(t *testing.T) { agreeWithPorcupine(t, cmp.Or(histories, 10_000)) })
+	t.Run("tight", func(t *testing.T) { neverRefuteTightHistories(t, cmp.Or(histories, 10_000)) })
 }
 
 // tickets returns calls that all overlap. Each is legal only after the one before it, except that of `wrong`.

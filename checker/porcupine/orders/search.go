@@ -3,6 +3,8 @@ package orders
 import (
 	"cmp"
 	"reflect"
+	"slices"
+	"sort"
 	"sync"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -37,20 +39,17 @@ type search[S slotSet] struct {
 	isGuessing, isSweeping bool
 	// changes is memory for widen.
 	changes []change
-	// kinds is the result of latestOfKinds for a number of invoked calls.
+	// kinds is the result of latestOfKinds while kindsInvoked optional calls are invoked.
 	kinds        []int32
 	kindsInvoked int
-	// odds has an element for each rank if the strategy is tracing.
-	odds []odds
+	odds         []odds // of each rank, if the strategy is tracing
 }
 
 // A change is a legal call with the state after it.
 type change struct {
 	rank int32
 	next state
-	each []state
-	// debt is what the call adds to the debt of a trace.
-	debt int32
+	debt int32 // in a trace
 }
 
 // A start is a visit that is not stored yet.
@@ -69,40 +68,35 @@ func run[S slotSet](runner *runner, p Problem, t *timeline) (r Result, unfit []i
 		s = new(search[S])
 		s.upcoming = s.upcomingSteps
 	}
-	p.KeepsOrder = p.KeepsOrder && runner.strategy != merging
 	s.reset(p, runner)
-	s.timeline = t
-	if runner.strategy == tracing {
+	if s.timeline = t; runner.strategy == tracing {
 		s.odds = make([]odds, len(t.certain))
 	}
 	s.takeTurns()
 	if !s.isComplete {
-		r.Stuck, r.Passed = int(t.certain[s.furthest].call), int(s.furthest)
-		r.Timeouts = t.invokedOptional(s.furthest)
+		r.Stuck, r.Passed, r.Timeouts = int(t.certain[s.furthest].call), int(s.furthest), t.invokedOptional(s.furthest)
 	}
 	switch {
-	case s.isComplete && runner.strategy == merging:
-		r.Err = errNoProof
+	case s.isComplete && s.isMerged():
+		r.Err = errNoVerdict
 	case s.isComplete:
 		r.Verdict = checker.Valid
 		r.Order, unfit = s.completeOrder()
 	case s.goesOn(): // after the end of ctx, the model may have refused legal steps
 		r.Verdict, r.deadEnd = checker.Invalid, s.deadEnd()
+	case runner.race.winner.Verdict == checker.Invalid && s.deepest == s.furthest:
+		r.Err, r.deadEnd = s.err, s.deadEnd()
 	default:
 		r.Err = s.err
-		if runner.race.winner.Verdict == checker.Invalid && s.deepest == s.furthest {
-			r.deadEnd = s.deadEnd()
-		}
 	}
 	s.release()
 	return r, unfit
 }
 
+func (s *search[S]) isMerged() bool { return s.runner.strategy == merging && s.runner.race.hasMerged }
+
 func (s *search[S]) release() {
 	s.forget(0)
-	if len(s.recent) > mostRecent { // few searches need so many
-		s.recent = nil
-	}
 	clear(s.recent)
 	clear(s.changes[:cap(s.changes)])
 	*s = search[S]{
@@ -119,12 +113,11 @@ func (s *search[S]) takeTurns() {
 		s.final, s.isComplete = first, true
 		return
 	}
-	starts := []start[S]{{visit: first}}
 	if s.runner.isSweep() {
-		s.sweep(starts, s.end())
+		s.sweep([]start[S]{{visit: first}}, s.end())
 		return
 	}
-	for ; len(starts) > 0; starts = s.sweep(starts, s.deepest) {
+	for starts := []start[S]{{visit: first}}; len(starts) > 0; starts = s.sweep(starts, s.deepest) {
 		if isExhaustive := s.dive(starts); isExhaustive || !s.goesOn() {
 			return
 		}
@@ -145,7 +138,8 @@ func (s *search[S]) goesOn() bool {
 // checkMemory ends the search if its visits need too much.
 func (s *search[S]) checkMemory() {
 	each := int64(reflect.TypeFor[visit[S]]().Size()) + stateBytes + int64(len(s.optional)/bitsPerByte)
-	s.err = cmp.Or(s.err, s.runner.uses(int64(s.stored+2*len(s.known))*each))
+	tasks := int64(len(s.tasks.postponed)) * int64(reflect.TypeFor[task]().Size())
+	s.err = cmp.Or(s.err, s.runner.uses(int64(s.stored)*each+tasks))
 }
 
 // guess continues a visit with one call only: the legal one that returns first.
@@ -157,17 +151,17 @@ func (s *search[S]) guess(at place) {
 			continue
 		}
 		if has(&v.idle, c.slot) {
-			s.follow(at, rank, &v.state, nil)
+			s.follow(at, rank, &v.state)
 			return
 		}
 		switch step := s.step(&v.state, c.call); {
 		case step.legal && step.next.id == v.state.id && rank != at.level:
 			add(&v.idle, c.slot)
 		case step.legal:
-			s.follow(at, rank, &step.next, step.each)
+			s.follow(at, rank, &step.next)
 			return
 		case rank == at.level && s.wasIdle(at):
-			s.follow(at, rank, &v.state, nil)
+			s.follow(at, rank, &v.state)
 			return
 		}
 	}
@@ -203,26 +197,22 @@ func (s *search[S]) widen(at place) {
 			continue
 		}
 		step := s.carefulStep(&v.state, c.call)
-		credit := s.weigh(rank, step.legal)
-		if has(&v.idle, c.slot) { // it has had its credit
-			credit = 0
-		}
-		switch {
+		switch credit := s.weigh(v, rank, step.legal); {
 		case !step.legal:
 		case step.next.id == v.state.id:
 			add(&v.idle, c.slot)
 			s.tasks.debt -= credit
 		case !s.hasUrgentTwin(v, c):
-			s.changes = append(s.changes, change{rank, step.next, step.each, earlyDebt*min(1, rank-at.level) - credit})
+			s.changes = append(s.changes, change{rank, step.next, earlyDebt*min(1, rank-at.level) - credit})
 		}
 	}
 	canPass, unchanged := has(&v.idle, s.certain[at.level].slot), v.state
 	for i := len(s.changes) - 1; i >= 0; i-- {
 		s.tasks.extraDebt = s.changes[i].debt
-		s.follow(at, s.changes[i].rank, &s.changes[i].next, s.changes[i].each)
+		s.follow(at, s.changes[i].rank, &s.changes[i].next)
 	}
 	if s.tasks.extraDebt = 0; canPass {
-		s.follow(at, at.level, &unchanged, nil)
+		s.follow(at, at.level, &unchanged)
 	}
 }
 
@@ -241,21 +231,15 @@ func (s *search[S]) hasUrgentTwin(v *visit[S], later *certainCall) bool {
 	return false
 }
 
-// follow enters the visit after a certain call, or one visit for each of its possible states.
-func (s *search[S]) follow(from place, rank int32, next *state, each []state) {
-	if each != nil {
-		for i := range each {
-			s.follow(from, rank, &each[i], nil)
-		}
-		return
-	}
+// follow enters the visit after a certain call.
+func (s *search[S]) follow(from place, rank int32, next *state) {
 	parent, c := s.at(from), &s.certain[rank]
 	v := visit[S]{state: *next, done: parent.done, idle: parent.idle, used: parent.used, hidden: parent.hidden, parent: from, via: c.call}
 	v.usedCount = parent.usedCount
 	if next.id == parent.state.id && has(&parent.idle, c.slot) {
 		v.via = passes
 	}
-	if s.isGuessing && s.hasLate && !s.KeepsOrder && !s.HasSets && v.via != passes {
+	if (s.isGuessing || s.odds != nil) && s.hasLate && !s.KeepsOrder && !s.HasSets && v.via != passes {
 		s.hideLateCall(from, &v)
 	}
 	add(&v.done, c.slot)
@@ -270,7 +254,51 @@ func (s *search[S]) follow(from place, rank int32, next *state, each []state) {
 // passes is visit.via if the level's call has returned, and was idle before.
 const passes = -1
 
+// tryOptional continues a visit with one call of each of some kinds, if it changes the state. An optional call that
+// changes nothing may as well never take effect. Of equal calls, the earliest is used first.
+func (s *search[S]) tryOptional(at place, latestOfKinds []int32) {
+	s.trying = latestOfKinds
+	defer func() { s.trying = nil }()
+	for _, latest := range latestOfKinds {
+		parent, o := s.at(at), &s.optional[latest]
+		if parent.used.has(int(latest)) || int(parent.usedCount) == s.kindsInvoked || !s.goesOn() {
+			continue
+		}
+		twins := s.twins[o.kind]
+		i := int(twins[sort.Search(int(o.earlierTwins), func(twin int) bool { return !parent.used.has(int(twins[twin])) })])
+		step := s.carefulStep(&parent.state, s.optional[twins[0]].call) // all twins share their recent steps
+		if step.legal && step.next.id != parent.state.id {
+			s.arrive(at.level, &visit[S]{
+				state: step.next, done: parent.done, idle: parent.idle, used: parent.used.with(i), hidden: parent.hidden,
+				usedCount: parent.usedCount + 1, parent: at, via: s.optional[i].call,
+			})
+		}
+	}
+}
+
+// latestOfKinds returns the latest optional call of each kind that is invoked at a level, beginning with the newest. Twins
+// are of one kind. The calls are positions in timeline.optional.
+func (s *search[S]) latestOfKinds(level int32) []int32 {
+	if invoked := s.invokedOptional(level); invoked != s.kindsInvoked {
+		s.kinds, s.kindsInvoked = s.kinds[:0], invoked
+		for i, o := range slices.Backward(s.optional[:invoked]) {
+			if later := s.twins[o.kind][o.earlierTwins+1:]; len(later) == 0 || int(later[0]) >= invoked {
+				s.kinds = append(s.kinds, int32(i))
+			}
+		}
+	}
+	return s.kinds
+}
+
 func (s *search[S]) arrive(level int32, v *visit[S]) {
+	if v.state.each != nil {
+		for _, possible := range *v.state.each {
+			single := *v
+			single.state = possible
+			s.arrive(level, &single)
+		}
+		return
+	}
 	if level == s.end() {
 		s.final, s.isComplete = *v, true
 		return
@@ -281,27 +309,22 @@ func (s *search[S]) arrive(level int32, v *visit[S]) {
 	}
 	if level > s.deepest {
 		s.deepest, s.furthest = level, max(s.furthest, level)
+		s.runner.advanced(level, s.slots)
 		if s.odds == nil {
 			s.tasks.advanced()
 		}
-		s.runner.advanced(level, s.slots)
 	}
 	switch {
 	case s.isSweeping:
-	case s.odds != nil && v.isDoubtful:
+	case v.isDoubtful:
 		s.tasks.delay(at, widening, doubtfulDebt)
 	case s.odds != nil:
 		s.tasks.delay(at, widening, s.tasks.extraDebt)
-	case v.isDoubtful:
-		s.tasks.delay(at, guessing, doubtfulDebt)
 	default:
 		s.tasks.push(at, guessing)
 	}
 	const visitsPerCheck = 1024
 	if s.entered%visitsPerCheck == 1 {
-		if s.hashing == byState && len(s.known) < min(s.entered/visitsPerKnown, mostKnown) {
-			s.remember(2 * len(s.known))
-		}
 		s.checkMemory()
 	}
 }

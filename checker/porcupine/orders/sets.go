@@ -1,9 +1,6 @@
 package orders
 
-import (
-	"math/bits"
-	"slices"
-)
+import "slices"
 
 const wordBits, bitsPerByte = 64, 8
 
@@ -33,13 +30,6 @@ func isSubset[S slotSet](part, whole *S) bool {
 	return true
 }
 
-func union[S slotSet](a, b *S) (both S) {
-	for i := range len(*a) {
-		both[i] = (*a)[i] | (*b)[i]
-	}
-	return both
-}
-
 func hashOf[S slotSet](set *S) (hash uint64) {
 	for i := range len(*set) {
 		hash = mix(hash, (*set)[i])
@@ -55,41 +45,22 @@ func (u *usedSet) has(i int) bool {
 	return u != nil && i/wordBits < len(u.words) && u.words[i/wordBits]&(1<<(i%wordBits)) != 0
 }
 
-func (u *usedSet) count() (calls int) {
-	for i := 0; u != nil && i < len(u.words); i++ {
-		calls += bits.OnesCount64(u.words[i])
-	}
-	return calls
-}
-
 func (u *usedSet) with(i int) *usedSet {
-	more := new(usedSet)
-	more.assign(u, i)
-	return more
-}
-
-// assign overwrites a set, which no stored visit may have yet, with another set and one more call.
-func (u *usedSet) assign(other *usedSet, i int) {
-	u.words = u.words[:0]
-	if other != nil {
-		u.words = append(u.words, other.words...)
+	var words []uint64
+	if u != nil {
+		words = slices.Clone(u.words)
 	}
-	for len(u.words) <= i/wordBits {
-		u.words = append(u.words, 0)
+	if missing := i/wordBits + 1 - len(words); missing > 0 {
+		words = append(words, make([]uint64, missing)...)
 	}
-	u.words[i/wordBits] |= 1 << (i % wordBits)
+	words[i/wordBits] |= 1 << (i % wordBits)
+	return &usedSet{words}
 }
 
 func (u *usedSet) intersection(other *usedSet) *usedSet {
-	if other.isSubsetOf(u) {
-		return other
-	}
-	if u == nil {
-		return nil
-	}
-	words := slices.Clone(u.words[:min(len(u.words), len(other.words))])
-	for i := range words {
-		words[i] &= other.words[i]
+	var words []uint64
+	for i := 0; u != nil && other != nil && i < min(len(u.words), len(other.words)); i++ {
+		words = append(words, u.words[i]&other.words[i])
 	}
 	for len(words) > 0 && words[len(words)-1] == 0 {
 		words = words[:len(words)-1]

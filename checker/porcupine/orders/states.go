@@ -1,7 +1,6 @@
 package orders
 
 import (
-	"hash/maphash"
 	"math/bits"
 	"reflect"
 	"slices"
@@ -14,6 +13,8 @@ type state struct {
 	id    uint64
 	// hash is 0 until somebody needs it.
 	hash uint64
+	// each is set if the state is a set of several possible states. It has each of them as a set of its own.
+	each *[]state
 }
 
 // A step is what a call has done in a state.
@@ -24,8 +25,6 @@ type step struct {
 	// isCompared is set once the next state has been compared with the first. If they are equal, they have the same id.
 	isCompared bool
 	next       state
-	// each is the result of stepper.split for the next state.
-	each []state
 }
 
 // stepper calls the model as seldom as it can, since that is most of a search's time.
@@ -44,15 +43,14 @@ type stepper struct {
 
 	hashing       hashing
 	fingerprinter fingerprinter
-	// known has the latest state for each hash, once the search hashes states.
-	known []state
+	known         []state // the latest state for each hash, so that a state that recurs keeps its id and its recent steps
 }
+
+// A search that hashes states has many. It keeps 2^knownBits states and steps, which fit into the processor's second cache.
+const knownBits = 13
 
 // mostRecent is about the number of steps that fit into the processor's first cache.
 const mostRecent = 1024
-
-// A search that hashes states remembers one step and one state for some visits, up to about what fits into the second cache.
-const visitsPerKnown, mostKnown = 8, 1 << 15
 
 func (s *stepper) reset(p Problem, r *runner) {
 	const stepsPerCall = 4
@@ -64,7 +62,13 @@ func (s *stepper) reset(p Problem, r *runner) {
 func (s *stepper) newState(value any) state {
 	s.lastID++
 	fresh := state{value: value, id: s.lastID}
-	if s.hashing != byState {
+	if all := s.alternatives(value); len(all) > 1 {
+		fresh.each = new([]state)
+		for one := range slices.Chunk(all, 1) {
+			*fresh.each = append(*fresh.each, s.newState(one))
+		}
+	}
+	if s.hashing != byState || fresh.each != nil {
 		return fresh
 	}
 	fresh.hash = s.hashOfState(value)
@@ -75,62 +79,29 @@ func (s *stepper) newState(value any) state {
 	return *known
 }
 
-// beginHashing prepares for a search with many states. These mostly recur, so from now on an equal state gets its old id,
-// and more steps are remembered.
-func (s *stepper) beginHashing() {
-	s.hashing = byState
-	s.fingerprinter = fingerprinter{seed: maphash.MakeSeed(), followsPointers: s.Equal != nil}
-	s.remember(mostRecent)
-}
-
-// remember makes room for a number of steps and states, which is a power of two, and forgets the earlier ones.
-func (s *stepper) remember(size int) {
-	s.recent, s.known, s.shift = make([]step, size), make([]state, size), wordBits-bits.Len(uint(size-1))
-}
-
-// hashOfState never returns 0.
-func (s *stepper) hashOfState(value any) uint64 {
-	if s.Hash != nil {
-		return max(1, s.Hash(value))
-	}
-	return max(1, s.fingerprinter.of(reflect.ValueOf(value), 0))
-}
-
 // alternatives returns the possible states in a state, or nil if the model has no sets.
-func (p *Problem) alternatives(state any) []any {
-	if !p.HasSets {
-		return nil
+func (p *Problem) alternatives(state any) (all []any) {
+	if p.HasSets {
+		all, _ = state.([]any)
 	}
-	all, _ := state.([]any)
 	return all
-}
-
-// split returns the possible states in a set, each as a set of its own. It returns nil if there is only one.
-func (s *stepper) split(set *state) (each []state) {
-	all := s.alternatives(set.value)
-	for i := 0; i < len(all) && len(all) > 1; i++ {
-		each = append(each, s.newState(all[i:i+1:i+1]))
-	}
-	return each
 }
 
 // step returns what a call does in a state. The result is valid until the next step.
 func (s *stepper) step(from *state, call int32) *step {
 	known := &s.recent[(from.id*oddMultiplier+uint64(call))*oddMultiplier>>s.shift]
-	s.runner.credit -= lookupWork
-	if known.from == from.id && known.call == call {
+	if s.runner.credit -= lookupWork; known.from == from.id && known.call == call {
 		return known
 	}
 	s.runner.credit -= stepWork
 	next, legal := s.Step(from.value, int(call), s.upcoming)
-	known.from, known.call, known.legal, known.isCompared, known.each = from.id, call, legal, false, nil
+	known.from, known.call, known.legal, known.isCompared = from.id, call, legal, false
 	switch {
 	case !legal:
 	case isIdentical(next, from.value):
 		known.next = *from
 	default:
 		known.next = s.newState(next)
-		known.each = s.split(&known.next)
 	}
 	return known
 }

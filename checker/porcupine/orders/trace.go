@@ -4,21 +4,16 @@ import "math/bits"
 
 // With many clients, most guesses of a dive are wrong, and that shows only many returns later. The strategy `tracing` is
 // a dive that follows the evidence instead. A call that most states refuse, such as a read, confirms an order in which it
-// is legal. So such a call lowers the debt of an order, and each call that takes effect sooner than it must raises it.
+// is legal. So such a call lowers the debt of an order by evidenceCredit for each halving of its odds, up to mostEvidence
+// halvings. Each call that takes effect sooner than it must adds earlyDebt, so strong evidence pays for eight of them.
+const evidenceCredit, mostEvidence, earlyDebt = 16, 4, 8
 
 // odds counts how often a call was tried, and how often it was legal.
 type odds struct{ tried, legal uint32 }
 
-const (
-	// evidenceCredit is the credit for each halving of a call's odds, up to mostEvidence halvings.
-	evidenceCredit, mostEvidence = 16, 4
-	// earlyDebt is for a call that takes effect before the next one that returns. Strong evidence pays for eight of them.
-	earlyDebt = 8
-)
-
-// weigh notes whether a call is legal in a state, and returns by how much that confirms the state.
-func (s *search[S]) weigh(rank int32, legal bool) (credit int32) {
-	if s.odds == nil {
+// weigh notes whether a call is legal in the state of a visit, and returns by how much that confirms the visit.
+func (s *search[S]) weigh(v *visit[S], rank int32, legal bool) (credit int32) {
+	if s.odds == nil || has(&v.idle, s.certain[rank].slot) { // an idle call has had its credit
 		return 0
 	}
 	o := &s.odds[rank]

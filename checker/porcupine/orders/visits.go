@@ -1,7 +1,9 @@
 package orders
 
 import (
+	"hash/maphash"
 	"math/bits"
+	"reflect"
 	"slices"
 )
 
@@ -82,10 +84,6 @@ type visited[S slotSet] struct {
 	// stored counts the visits in the ring, and entered all that it has ever got.
 	stored, entered int
 
-	// candidate is the used set of a visit that is not stored yet. Most such visits never are, and need no set of their own.
-	candidate usedSet
-	hasMerged bool
-
 	misses    int
 	nextAudit int // a value of entered
 }
@@ -134,9 +132,6 @@ func (m *visited[S]) enter(rank int32, v *visit[S]) (_ place, isNew bool) {
 	} else if !m.enterBucket(l, v) {
 		return place{}, false
 	}
-	if v.used == &m.candidate {
-		v.used = &usedSet{slices.Clone(m.candidate.words)}
-	}
 	l.visits = append(l.visits, *v)
 	m.stored++
 	m.entered++
@@ -156,8 +151,8 @@ func (m *visited[S]) isCovered(v, old *visit[S]) bool {
 	case v.covers(old):
 		old.isObsolete = true
 	case m.runner.strategy == merging:
-		v.merge(old)
-		old.isObsolete, m.hasMerged = true, true
+		m.merge(v, old)
+		old.isObsolete = true
 	case old.usedCount <= v.usedCount && isSubset(&v.idle, &old.idle):
 		v.isDoubtful = true
 	}
@@ -171,8 +166,7 @@ func (m *visited[S]) isSameState(a, b *state) bool {
 	if m.hashing == byState && a.hash != 0 && b.hash != 0 && a.hash != b.hash {
 		return false
 	}
-	m.runner.credit -= equalWork
-	if m.isEqual(a.value, b.value) {
+	if m.runner.credit -= equalWork; m.isEqual(a.value, b.value) {
 		return true
 	}
 	m.misses++
@@ -182,7 +176,9 @@ func (m *visited[S]) isSameState(a, b *state) bool {
 // enterBucket links a visit into its bucket, unless one there covers it. The caller then appends it to the level.
 func (m *visited[S]) enterBucket(l *level[S], v *visit[S]) (isNew bool) {
 	if m.hashing == notYet && m.misses > trialMisses+missesPerVisit*m.entered {
-		m.beginHashing()
+		m.hashing = byState
+		m.fingerprinter = fingerprinter{seed: maphash.MakeSeed(), followsPointers: m.Equal != nil}
+		m.recent, m.known, m.shift = make([]step, 1<<knownBits), make([]state, 1<<knownBits), wordBits-knownBits
 	}
 	if len(l.visits) >= len(l.buckets) || l.hashing != m.hashing {
 		m.fillBuckets(l)
@@ -219,6 +215,14 @@ func (m *visited[S]) bucketOf(l *level[S], v *visit[S]) *int32 {
 		hash = mix(hash, v.state.hash)
 	}
 	return &l.buckets[hash&uint64(len(l.buckets)-1)]
+}
+
+// hashOfState never returns 0.
+func (s *stepper) hashOfState(value any) uint64 {
+	if s.Hash != nil {
+		return max(1, s.Hash(value))
+	}
+	return max(1, s.fingerprinter.of(reflect.ValueOf(value), 0))
 }
 
 // audit gives up the fingerprints if they have hidden an equal state from a visit. The search could otherwise try

@@ -261,14 +261,14 @@ func (w Witness) Explain(init string) string {
 // Proof says what Porcupine has confirmed, and what only faultline's search has proved.
 func (w Witness) Proof() string {
 	const confirmed = "Porcupine confirms the violation from that state on."
+	const own = " Faultline's own search has proved that no earlier order avoids it"
 	switch {
 	case w.Porcupine != checker.Invalid:
 		return "This is faultline's own proof. Porcupine has reached a limit before it could confirm the violation."
 	case w.OlderTimeouts > 0:
-		return fmt.Sprintf("%s Faultline's own search has proved that no earlier order avoids it, even with the %s still open.",
-			confirmed, phrase.Plural(w.OlderTimeouts, "older timeout"))
+		return confirmed + own + ", even with the help of " + phrase.Plural(w.OlderTimeouts, "older timeout") + "."
 	case w.Earlier > 0:
-		return confirmed + " Faultline's own search has proved that no earlier order avoids it."
+		return confirmed + own + "."
 	}
 	return confirmed
 }

@@ -107,8 +107,6 @@ const memoryLimit = 4 << 30
 type Checked struct {
 	Recording
 	usermodel.GoResult
-
-	isOutOfTime bool
 }
 
 // Check checks whether the operations are linearizable. It ends at the first violation.
@@ -117,7 +115,5 @@ func (r Recording) Check(ctx context.Context, timeLimit time.Duration) Checked {
 		return Checked{Recording: r}
 	}
 	limits := usermodel.GoOptions{Budget: checker.Budget{Time: timeLimit, Memory: memoryLimit}}
-	began := time.Now()
-	result := r.model.Check(ctx, r.operations, limits)
-	return Checked{r, result, timeLimit > 0 && time.Since(began) >= timeLimit}
+	return Checked{r, r.model.Check(ctx, r.operations, limits)}
 }

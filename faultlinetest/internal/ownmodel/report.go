@@ -58,9 +58,6 @@ func (c Checked) Explain(ctx context.Context, title string) (e Explanation, _ er
 	e.Source = reports.Source{Results: r, History: x.History}
 	if found.Verdict != checker.Invalid {
 		e.Lines = []string{"inconclusive: " + found.Reason}
-		if c.Err == nil && c.isOutOfTime {
-			e.Lines = append(e.Lines, "To search for longer, pass a faultlinetest.TimeLimit.")
-		}
 		return e, nil
 	}
 	detail, _ := found.Detail.(usermodel.Detail)

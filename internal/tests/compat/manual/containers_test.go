@@ -73,6 +73,7 @@ var _ = func(t *testing.T, server tc.Container, model porcupine.Model, recorded 
 	faultlinetc.Adopt(t, server).Test(t, object)
 	faultlinetest.Cluster{}.Test(t, object)
 	faultlinetest.CheckOperations(t, model, recorded)
+	faultlinetest.CheckOperations(t, model, recorded, faultlinetest.TimeLimit(5*time.Minute))
 }
 
 var _ = func(t *testing.T, store faultlinetc.Store) {
