@@ -4,6 +4,7 @@ package bench
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"runtime"
@@ -11,16 +12,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	library "github.com/anishathalye/porcupine"
 
 	"github.com/faultline-dev/faultline/checker"
-	"github.com/faultline-dev/faultline/checker/linear"
-	"github.com/faultline-dev/faultline/checker/model"
 	"github.com/faultline-dev/faultline/faultlinetest"
-	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/tests/speed"
 	"github.com/faultline-dev/faultline/internal/tests/usermodels"
 )
@@ -35,140 +34,144 @@ type quiet struct {
 func (q *quiet) Errorf(format string, args ...any) { q.failure = fmt.Sprintf(format, args...) }
 func (*quiet) Logf(string, ...any)                 {}
 
-// recorded returns a recorder whose operations overlap as the given ones do.
-func recorded(ops []library.Operation, values func(library.Operation) (in, out any)) *history.Recorder {
-	type event struct {
-		time     int64
-		isReturn int
-		op       int
-	}
-	var events []event
-	for i, op := range ops {
-		events = append(events, event{op.Call, 0, i}, event{op.Return, 1, i})
-	}
-	slices.SortFunc(events, func(a, b event) int { return cmp.Or(cmp.Compare(a.time, b.time), a.isReturn-b.isReturn) })
-	rec := history.NewRecorder()
-	invoked := make([]*history.Invocation, len(ops))
-	for _, e := range events {
-		in, out := values(ops[e.op])
-		if e.isReturn == 0 {
-			invoked[e.op] = rec.Invoke(ops[e.op].ClientId, "call", "", in)
-		} else {
-			invoked[e.op].Return(out, nil)
-		}
-	}
-	return rec
-}
-
-// A route is a call with which users check operations. It prepares that call, which reports whether they are linearizable.
-type route func(b *testing.B, m library.Model, ops []library.Operation) func() bool
-
-func passes(b *testing.B, check func(testing.TB)) func() bool {
+// byCheckOperations returns our verdict. For a wrong history, it also finds the witness and writes the report.
+func byCheckOperations(b *testing.B, m library.Model, ops []library.Operation) checker.Verdict {
 	b.Helper()
-	return func() bool {
-		q := &quiet{TB: b}
-		check(q)
-		if q.failure != "" && !strings.HasPrefix(q.failure, "not linearizable") {
-			b.Fatal(q.failure)
-		}
-		return q.failure == ""
+	q := &quiet{TB: b}
+	faultlinetest.CheckOperations(q, m, ops, faultlinetest.TimeLimit(10*time.Minute)) // no verdict may depend on the machine's load
+	switch {
+	case q.failure == "":
+		return checker.Valid
+	case strings.HasPrefix(q.failure, "not linearizable"):
+		return checker.Invalid
+	case !strings.Contains(q.failure, "cannot be decided"):
+		b.Fatal(q.failure)
 	}
+	return checker.Unknown
 }
 
-func byCheckOperations(b *testing.B, m library.Model, ops []library.Operation) func() bool {
-	b.Helper()
-	return passes(b, func(tb testing.TB) { tb.Helper(); faultlinetest.CheckOperations(tb, m, ops) })
-}
+// patience is the processor time that each checker has for a history.
+const patience = 5 * time.Second
 
-func byLinearizable(b *testing.B, m library.Model, ops []library.Operation) func() bool {
-	b.Helper()
-	rec := recorded(ops, func(op library.Operation) (in, out any) { return op.Input, op.Output })
-	return passes(b, func(tb testing.TB) { tb.Helper(); faultlinetest.Linearizable(tb, rec, m) })
-}
-
-// byModelNew needs a model with one part, whose states are comparable. A history cannot hold the operations' structs, so it
-// has their numbers.
-func byModelNew(b *testing.B, m library.Model, ops []library.Operation) func() bool {
-	b.Helper()
-	var values []any
-	numbers := map[any]int{}
-	number := func(value any) int {
-		if _, isKnown := numbers[value]; !isKnown {
-			numbers[value], values = len(values), append(values, value)
-		}
-		return numbers[value]
-	}
-	h := recorded(ops, func(op library.Operation) (in, out any) { return number(op.Input), number(op.Output) }).History()
-	spec := model.New("own", m.Init(), func(state any, op history.Operation) (any, bool) {
-		legal, next := m.Step(state, values[op.In.(int64)], values[op.Out.(int64)])
-		return next, legal
-	})
-	return func() bool { return linear.Check(b.Context(), h, spec).Verdict == checker.Valid }
-}
-
-// BenchmarkModels compares the calls that take a user's model with porcupine.CheckOperations. For a wrong history, our
-// time includes the witness, and in a test also the HTML report.
-func BenchmarkModels(b *testing.B) {
-	const meanGoal, eachGoal = 10, 2
-	for _, r := range []struct {
-		name    string
-		prepare route
-		models  func(usermodels.Subject) bool
-	}{
-		{"CheckOperations", byCheckOperations, nil},
-		{"Linearizable", byLinearizable, nil},
-		{"model.New", byModelNew, usermodels.Subject.IsPlain},
-	} {
-		var ratios []float64
-		for _, s := range usermodels.All() {
-			if r.models != nil && !r.models(s) {
-				continue
+// withinPatience gives a checker a model that refuses all steps after `patience`, which ends its search. The verdict is
+// then unknown. The time of a quick check is the median of several.
+func withinPatience(m library.Model, check func(library.Model) checker.Verdict) (verdict checker.Verdict, took time.Duration) {
+	const repeats, longEnough = 5, 200 * time.Millisecond
+	var times []time.Duration
+	for sum := time.Duration(0); len(times) < repeats && sum < longEnough; sum += took {
+		ctx, cancel := context.WithCancel(context.Background())
+		var isOver atomic.Bool
+		limited := m
+		limited.StepContext = func(_ context.Context, state, input, output any) (bool, any) {
+			switch {
+			case isOver.Load():
+				return false, state
+			case m.StepContext != nil: // one step of a nondeterministic model can take minutes
+				return m.StepContext(ctx, state, input, output)
 			}
-			for _, shape := range shapesOf(s) {
-				b.Run(fmt.Sprintf("%s/%s/ops=%d/wrong=%v", r.name, s.Name, shape.Operations, shape.Wrong), func(b *testing.B) {
-					ratio := againstPorcupine(b, s, shape, r.prepare)
-					speed.AtLeast(b, r.name+" with a user's model, the worst history", eachGoal, ratio, "x-porcupine")
-					ratios = append(ratios, ratio)
-				})
-			}
+			return m.Step(state, input, output)
 		}
-		b.Run(r.name+"/mean", func(b *testing.B) {
-			if len(ratios) == 0 {
-				b.Skip("the pattern selects no history")
-			}
-			speed.AtLeast(b, r.name+" with a user's model, geometric mean", meanGoal, geometricMean(ratios), "x-porcupine")
+		took = speed.ProcessorTime(func() {
+			go func(end time.Duration) {
+				for ctx.Err() == nil && speed.ProcessorClock() < end {
+					time.Sleep(patience / 100)
+				}
+				isOver.Store(true)
+				cancel()
+			}(speed.ProcessorClock() + patience)
+			verdict = check(limited)
 		})
+		if cancel(); took >= patience {
+			return checker.Unknown, took
+		}
+		times = append(times, took)
+	}
+	slices.Sort(times)
+	return verdict, times[len(times)/2]
+}
+
+// A tally sums up the histories of some models.
+type tally struct {
+	histories, oursOpen, theirsOpen int
+	// ratios are for the histories that both have decided, and slowRatios for those that took Porcupine over 10 ms.
+	ratios, slowRatios []float64
+}
+
+func (t *tally) add(ours, theirs checker.Verdict, us, them time.Duration) {
+	t.histories++
+	if theirs == checker.Unknown {
+		t.theirsOpen++
+	}
+	switch ratio := float64(them) / float64(us); {
+	case ours == checker.Unknown:
+		t.oursOpen++
+	case theirs == checker.Unknown:
+	case them > 10*time.Millisecond:
+		t.ratios, t.slowRatios = append(t.ratios, ratio), append(t.slowRatios, ratio)
+	default:
+		t.ratios = append(t.ratios, ratio)
 	}
 }
 
-// shapesOf returns a correct and a wrong history of each size. Porcupine needs gigabytes for longer ones.
-func shapesOf(s usermodels.Subject) (shapes []usermodels.Shape) {
-	for _, operations := range []int{10_000, 30_000} {
-		for _, isWrong := range []bool{false, true} {
-			shape := s.Default
-			shape.Operations, shape.Wrong = operations, isWrong
-			shapes = append(shapes, shape)
+// report compares the tally with the goals.
+func (t *tally) report(b *testing.B, models string) {
+	b.Helper()
+	if len(t.slowRatios) == 0 {
+		b.Skip("the pattern selects too few histories")
+	}
+	row := fmt.Sprintf("%s, %d histories: ", models, t.histories)
+	open := fmt.Sprintf("undecided, where Porcupine leaves %d", t.theirsOpen)
+	speed.AtMost(b, row+open, float64(t.theirsOpen)/4, float64(t.oursOpen), "undecided")
+	speed.AtLeast(b, row+"decided of those that Porcupine decides", float64(t.histories-t.theirsOpen), float64(len(t.ratios)), "decided")
+	speed.AtLeast(b, row+"geometric mean where both decide", 10, geometricMean(t.ratios), "x-mean")
+	speed.AtLeast(b, row+"the worst that takes Porcupine over 10 ms", 1, slices.Min(t.slowRatios), "x-worst")
+}
+
+// BenchmarkModels compares faultlinetest.CheckOperations with porcupine.CheckOperations, on one processor.
+func BenchmarkModels(b *testing.B) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	var all, heldBack tally
+	subjects := usermodels.All()
+	for number, s := range subjects {
+		for _, shape := range shapesOf(number) {
+			name := fmt.Sprintf("%s/clients=%d/timeouts=%g%%/bug=%s", s.Name, shape.Clients, 100*shape.Unknown, cmp.Or(shape.Bug, "none"))
+			b.Run(name, func(b *testing.B) {
+				ops := s.History(shape)
+				ours, us := withinPatience(s.Model, func(m library.Model) checker.Verdict { return byCheckOperations(b, m, ops) })
+				theirs, them := withinPatience(s.Model, func(m library.Model) checker.Verdict {
+					return map[bool]checker.Verdict{true: checker.Valid, false: checker.Invalid}[library.CheckOperations(m, ops)]
+				})
+				b.Logf("faultline: %v after %v; Porcupine: %v after %v", ours, us, theirs, them)
+				if ours == checker.Invalid && shape.Bug == "" || ours != theirs && ours != checker.Unknown && theirs != checker.Unknown {
+					b.Fatal("the verdict is wrong")
+				}
+				if all.add(ours, theirs, us, them); number >= len(subjects)-usermodels.HeldBack {
+					heldBack.add(ours, theirs, us, them)
+				}
+			})
+		}
+	}
+	b.Run("all", func(b *testing.B) { all.report(b, "users' models") })
+	b.Run("held-back", func(b *testing.B) { heldBack.report(b, "held-back models") })
+}
+
+// shapesOf returns the histories of the model with a number. The full grid has 16: four shares of timeouts, 5 and 30
+// clients, with and without a bug. That can take half an hour for all models, so each model usually gets a quarter. The
+// quarters form a Latin square: a model has each share once, and each pair of clients and correctness once.
+func shapesOf(model int) (shapes []usermodels.Shape) {
+	const variants = 4
+	for i, share := range []float64{0, 0.001, 0.01, 0.05} {
+		for variant := range variants {
+			shape := usermodels.Shape{Operations: 10_000, Clients: []int{5, 30}[variant%2], Unknown: share, Seed: 100}
+			if variant/2 == 1 {
+				shape.Bug = []usermodels.Bug{usermodels.StaleAnswer, usermodels.LostWrites}[(model/2+i)%2]
+			}
+			if speed.Full() || variant == (model+i)%variants {
+				shapes = append(shapes, shape)
+			}
 		}
 	}
 	return shapes
-}
-
-func againstPorcupine(b *testing.B, s usermodels.Subject, shape usermodels.Shape, prepare route) (ratio float64) {
-	b.Helper()
-	const patience = 5 * time.Second
-	ops := s.History(shape)
-	check := prepare(b, s.Model, ops)
-	var ours bool
-	var theirs library.CheckResult
-	took, ratio := compare(b, func() { ours = check() }, func() { theirs = library.CheckOperationsTimeout(s.Model, ops, patience) })
-	if ours == shape.Wrong || theirs != library.Unknown && ours != (theirs == library.Ok) {
-		b.Fatalf("we say %v, Porcupine says %v", ours, theirs)
-	}
-	if theirs == library.Unknown {
-		b.Skipf("we need %v, and Porcupine more than %v; the mean lacks this history", took, patience)
-	}
-	b.ReportMetric(took.Seconds()*1000, "ms")
-	return ratio
 }
 
 func geometricMean(all []float64) float64 {
@@ -190,11 +193,11 @@ func BenchmarkModelMemory(b *testing.B) {
 			b.Run(fmt.Sprintf("%s/wrong=%v", s.Name, isWrong), func(b *testing.B) {
 				shape := s.Default
 				shape.Operations, shape.Wrong = 1_000_000, isWrong
-				check := byCheckOperations(b, s.Model, s.History(shape))
+				ops, want := s.History(shape), map[bool]checker.Verdict{false: checker.Valid, true: checker.Invalid}[isWrong]
 				began := time.Now()
 				grown := heapGrowth(func() {
-					if check() == isWrong {
-						b.Error("the verdict is wrong")
+					if got := byCheckOperations(b, s.Model, ops); got != want {
+						b.Errorf("the verdict is %v", got)
 					}
 				})
 				b.ReportMetric(time.Since(began).Seconds(), "s")

@@ -39,10 +39,10 @@ type Shape struct {
 	Seed uint64
 }
 
-// IsPlain reports whether the model has one part and needs no Equal, so that model.New can express it.
-func (s Subject) IsPlain() bool { return s.Model.Partition == nil && s.Model.Equal == nil }
+// HeldBack is how many subjects at the end of All were never used to tune the search.
+const HeldBack = 3
 
-// All returns all subjects. The search was not tuned on the last three.
+// All returns all subjects.
 func All() []Subject {
 	return []Subject{etcd(), keyValue(), stream(), tokenBucket(), queue(), bank(), counters(), register(), leaseLock(), memberSet(), fileTree()}
 }

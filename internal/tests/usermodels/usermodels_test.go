@@ -24,6 +24,21 @@ func TestPorcupineRejectsOnlyWrongHistories(t *testing.T) {
 	}
 }
 
+// Timeouts or other orders may explain a bug, but mostly they do not.
+func TestBugsMakeHistoriesWrong(t *testing.T) {
+	for _, subject := range All() {
+		for _, bug := range []Bug{StaleAnswer, LostWrites} {
+			isWrong := false
+			for seed := uint64(0); seed < 10 && !isWrong; seed++ {
+				isWrong = !porcupine.CheckOperations(subject.Model, subject.History(Shape{Operations: 300, Clients: 3, Bug: bug, Seed: seed}))
+			}
+			if !isWrong {
+				t.Errorf("%s: the bug %q has left all histories linearizable", subject.Name, bug)
+			}
+		}
+	}
+}
+
 func expectVerdict(t *testing.T, subject Subject, shape Shape, want porcupine.CheckResult) {
 	t.Helper()
 	history := subject.History(shape)

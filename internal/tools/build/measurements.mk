@@ -9,8 +9,8 @@ bench = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(STATIC) $(GO) run ./internal/too
 # The packages whose benchmarks have limits.
 BENCH_PACKAGES = $$(grep -rl --include='*_test.go' 'speed\.At' . | xargs -n1 dirname | sort -u)
 BENCH ?= .
-# These need Docker or have no limit, so they run only if BENCH names them.
-ON_REQUEST := ^Benchmark(API|Answer|Compile|CrashStates|LeaderChanges|Operations|RegressionTest|Startup|Reference|Record|Read|ReadTxns|Undeclared)$$
+# These need Docker, take long or have no limit, so they run only if BENCH names them.
+ON_REQUEST := ^Benchmark(API|Answer|Compile|CrashStates|LeaderChanges|Models|Operations|RegressionTest|Startup|Reference|Record|Read|ReadTxns|Undeclared)$$
 
 bench: build ## compare the checkers with their limits in docs/design/speed.md (5 minutes); BENCH=NAME selects benchmarks
 	@$(call bench,$(BENCH),$(if $(filter .,$(BENCH)),-skip '$(ON_REQUEST)') $(BENCH_PACKAGES))
