@@ -244,7 +244,7 @@ func (m machine) until(now time.Duration) (calls []orders.Call) {
 func agreeWithPorcupine(t *testing.T, histories uint64) {
 	t.Helper()
 	counts := map[checker.Verdict]uint64{}
-	var merged uint64
+	var merged, unconfirmed uint64
 	for seed := range histories {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		m := randomMachine(rng)
@@ -275,7 +275,13 @@ func agreeWithPorcupine(t *testing.T, histories uint64) {
 			if w.IsMerged {
 				merged++
 			}
+			if w.Porcupine == checker.Unknown { // flawOf has asked Porcupine without limits
+				unconfirmed++
+			}
 		}
+	}
+	if unconfirmed > 1+histories/1000 {
+		t.Errorf("Porcupine has reached the limits of %d witnesses", unconfirmed)
 	}
 	t.Logf("verdicts %v, of which %d are refutations by merged orders", counts, merged)
 	if min(counts[checker.Valid], counts[checker.Invalid]) < 2*histories/5 || merged < histories/100 {
@@ -336,7 +342,7 @@ func neverRefuteTightHistories(t *testing.T, histories uint64) {
 // flawOf says what is wrong with a witness. Merged orders may pass a few returns that no real order passes.
 func (m machine) flawOf(f form, w orders.Witness) string {
 	switch now := m.spans[w.Culprit].To; {
-	case w.Porcupine != checker.Invalid || m.byPorcupine(m.statesOf(f, w.Init), w.Calls):
+	case w.Porcupine == checker.Valid || m.byPorcupine(m.statesOf(f, w.Init), w.Calls):
 		return "is legal"
 	case m.byPorcupine([]any{0}, m.until(now)):
 		return "has a culprit whose return is legal"
