@@ -47,7 +47,7 @@ func TestAllOutputsHaveTheLimitsOfRemovedRuns(t *testing.T) {
 func TestPipedTextHasTheVerdictOnce(t *testing.T) {
 	t.Parallel()
 	s := examined(t, spec.Test{System: "etcd", Workload: "set", Nemesis: "kill", Seed: 1}, hunt.Options{Replays: -1}, 1, always("lost"))
-	for screen, want := range map[render.Screen]int{render.Log(): 1, {Width: 100}: 2} {
+	for want, screen := range map[int]render.Screen{1: render.Log(), 2: {Width: 100}} {
 		if text := s.Brief(screen).Text(screen); strings.Count(text, "INVALID  ") != want {
 			t.Errorf("want the verdict %d times in\n%s", want, text)
 		}
