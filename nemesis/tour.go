@@ -90,10 +90,11 @@ const (
 	burstClients = 3
 	// burstPause lies between the steps of a burst.
 	burstPause = 20 * time.Millisecond
-	// holdRange is the longest hold of a burst divided by its shortest. Each hold is then a quarter shorter than the one
-	// before, so that some message arrives soon after the client's timeout, whatever that is.
-	holdRange = 30
-	// requestEvery says how many steps of a burst of holds there are for each one that holds a request, and not a reply.
+
+	// A burst of holds has many durations, so that several messages arrive soon after the client's timeout, whatever
+	// that is. The longest hold lasts holdRange times as long as the shortest.
+	burstHolds, holdRange = 40, 30
+	// requestEvery says how many holds there are for each one that holds a request, and not a reply.
 	requestEvery = 4
 )
 
@@ -114,6 +115,9 @@ func (p Plan) InBursts() Plan {
 }
 
 func burst(whole Step) (steps []Step) {
+	if whole.Arg == HoldMessage || whole.Arg == DelayMessage {
+		return burstOfHolds(whole)
+	}
 	count := burstMessages
 	if traits.Of(whole.Spec().String()).Any(traits.CutsClient | traits.KillsClient | traits.PausesClient) {
 		count = burstClients
@@ -124,11 +128,21 @@ func burst(whole Step) (steps []Step) {
 		s.At += time.Duration(i) * pause
 		s.For -= time.Duration(i) * pause
 		s.When = &Trigger{Reply: AnyRequest}
-		if s.Arg == HoldMessage || s.Arg == DelayMessage {
-			s.For = round(time.Duration(float64(s.For) / math.Pow(holdRange, float64(i)/(burstMessages-1))))
-			if i%requestEvery == 1 {
-				s.When = &Trigger{Request: AnyRequest}
-			}
+		steps = append(steps, s)
+	}
+	return steps
+}
+
+// burstOfHolds returns steps that lie at random times within a whole one.
+func burstOfHolds(whole Step) (steps []Step) {
+	random := whole.Rand()
+	for i := range burstHolds {
+		s := whole
+		s.For = round(time.Duration(float64(whole.For) / math.Pow(holdRange, float64(i)/(burstHolds-1))))
+		s.At += round(time.Duration(random.Float64() * float64(whole.For-s.For)))
+		s.When = &Trigger{Reply: AnyRequest}
+		if i%requestEvery == 1 {
+			s.When = &Trigger{Request: AnyRequest}
 		}
 		steps = append(steps, s)
 	}
