@@ -230,6 +230,13 @@ func TestAPassOfAnObjectHasTestedSomething(t *testing.T) {
 	}
 }
 
+func TestAnObjectWithoutReadsIsToldOnlyOfItsOwnFields(t *testing.T) {
+	run, failure, _ := testShelf(t, new(shelf), func(o *shelfObject) { o.Reads = nil })
+	if warnings := strings.Join(run.Warnings, "\n"); failure != "" || !strings.HasSuffix(warnings, "name such reads in Reads of the Object") {
+		t.Errorf("got the warnings %q\n%s", warnings, failure)
+	}
+}
+
 func TestNoFaultBeginsIfNothingWorks(t *testing.T) {
 	s := &shelf{isDown: true}
 	run, failure, _ := testShelf(t, s, func(*shelfObject) {})

@@ -163,7 +163,9 @@ func (x report) limits() render.Statements {
 	if r.Overloaded() && r.Error == "" {
 		l.add(render.Overload, max(rank, render.Important), overloadWords(r))
 	}
-	l.add(render.Outage, rank, outageWords(r))
+	if !nothingWorks(r) {
+		l.add(render.Outage, rank, outageWords(r))
+	}
 	for _, warning := range r.Warnings {
 		l.add(render.Warning, remarks, warning)
 	}

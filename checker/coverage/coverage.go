@@ -90,6 +90,8 @@ type Options struct {
 	BuiltInLock bool `json:"-"`
 	// Failover is how long the system may be unavailable after it has lost its leader, or 0 if that is unknown.
 	Failover time.Duration `json:"-"`
+	// FinalField is where the user names the reads of Declared.Final, if that is not the field of a client program.
+	FinalField string `json:"-"`
 	// RateLimited says that the run's rate kept the clients from working faster. It affects only the advice.
 	RateLimited bool `json:"-"`
 }
@@ -224,7 +226,7 @@ func New(o Options) checker.Checker {
 			r.Notes = []string{m.uncomparedNote()}
 		} else if o.Declared != nil && !o.Declared.Final {
 			r.Notes = []string{"no operation reads each key at the end of the run, so data that were lost after the last " +
-				`operation on their key can go unnoticed; name such reads in "final", or in Reads of a Go test`}
+				"operation on their key can go unnoticed; name such reads in " + cmp.Or(o.FinalField, `"final"`)}
 		}
 		r.Notes = append(r.Notes, m.notes...)
 		if ctx.Err() != nil {

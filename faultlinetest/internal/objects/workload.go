@@ -2,6 +2,7 @@ package objects
 
 import (
 	"context"
+	"fmt"
 	"sort"
 	"time"
 
@@ -65,7 +66,7 @@ func (o *Object) perform(ctx context.Context, client any, op history.Event) (his
 	o.journal.note(op, v, clients.IsFinal(ctx))
 	switch {
 	case v.isOK:
-		return history.Reply{Value: checker.Short(usermodel.Text(v.output))}, nil
+		return history.Reply{Value: checker.Short(fmt.Sprintf("%+v", v.output))}, nil
 	case v.hasNoEffect:
 		return history.Reply{}, history.Definite(err)
 	}

@@ -29,6 +29,9 @@ func coverageOf(w workloads.Workload, t rundir.Test) checker.Checker {
 	need.Nodes, need.Failover = t.Serving(), t.About.Failover
 	need.LossyRestart, need.LossyPowerCut = mayLoseLocks(t)
 	need.BuiltInLock, need.Fenced = t.Addresses == "" && t.Client == "", t.Promise.Lock == string(locks.FencedData)
+	if t.Client == "" {
+		need.FinalField = "Reads of the Object"
+	}
 	if t.Scenario != "" {
 		return fixedRules(func(h *history.History) ([]coverage.Rule, []string) {
 			ofRestarts, notes := coverage.RestartRules(h, need, t.Scenario)

@@ -120,9 +120,9 @@ func (t *teller) clientEffect(f fault) effect {
 	case does.Has(traits.CutsClient):
 		e.state, e.label, e.sentence = CutOff, "cut off", subject+" is cut off from all nodes"
 	case f.message() != "" && f.Is("request:reset"):
-		e.label, e.sentence, e.until = "message lost", f.message()+" is lost, and the connection is reset", ""
+		e.label, e.sentence, e.until = "lost a message", f.message()+" is lost, and the connection is reset", ""
 	case f.message() != "" && f.Is("request:hold"):
-		e.label, e.sentence = "message held", f.message()+" is held back"
+		e.label, e.sentence = "waited for a message", f.message()+" is held back"
 	case f.Is("request:hold"):
 		e.label, e.sentence = "message held", subject+" has a message held back"
 	default:
