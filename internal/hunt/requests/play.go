@@ -311,7 +311,8 @@ func (s *programSearch) confirm(ctx context.Context) error {
 	var showing []*attempt
 	var results []search.Result
 	for _, a := range s.attempts {
-		if len(a.result.Case.Shown) > 0 && len(a.unrepeated) == 0 && a.result.Run.Folder != "" {
+		provesSomething := len(a.unrepeated) == 0 || slices.ContainsFunc(a.Anomalies, isCertainBug)
+		if len(a.result.Case.Shown) > 0 && provesSomething && a.result.Run.Folder != "" {
 			showing, results = append(showing, a), append(results, a.result)
 		}
 	}

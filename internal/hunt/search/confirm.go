@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/faultline-dev/faultline/checker/anomaly"
+	"github.com/faultline-dev/faultline/checker/cause/guarantee"
 	"github.com/faultline-dev/faultline/internal/explain/findings"
 )
 
@@ -52,8 +53,8 @@ const candidatesMax = 3
 // for up to atOnce findings at the same time.
 //
 // Each new finding of a scenario gets the clearest run that shows it. A bug gets the first of these that repeats
-// in all its replays, or else the one that repeats most often. A bug that never repeats stays a finding, as it
-// does in every search. No worker of this search may run.
+// in all its replays, or that repeats without a fault, or else the one that repeats most often. A bug that never repeats
+// stays a finding, as it does in every search. No worker of this search may run.
 func (c *Core) Confirm(
 	ctx context.Context, tried []Result, atOnce int, replay func(i, times int) ([]Result, error),
 ) error {
@@ -131,7 +132,9 @@ func (c *Core) mostReliable(
 			best, rate = &clearest, own
 		}
 		candidates++
-		if own.Shown == own.Tries || candidates == candidatesMax {
+		// A run with faults may show another bug with the same symptom, whose advice would not fit.
+		needsNoFault := r.Case.Shown[shownIn(r)].Guarantee == guarantee.WithoutFaults && own.Shown > 0
+		if own.Shown == own.Tries || needsNoFault || candidates == candidatesMax {
 			break
 		}
 	}
