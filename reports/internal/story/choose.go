@@ -151,10 +151,18 @@ func (c *chooser) faultsBetween(from, to time.Duration) (positions []int) {
 }
 
 // saysMore reports whether a run of a task is more telling than a later one: the first compaction that has reached
-// the damaged revision, or else the last run at a suspect. Of a burst, it is a step at the damaged key.
+// the damaged revision, or else the last run at a suspect. Of a burst, it is a step at the damaged key, or else at a
+// client of the witness, or else the longest.
 func (c *chooser) saysMore(run, later Fact) bool {
-	if run.burst != "" {
-		return run.atKey && !later.atKey
+	atWitness := func(f Fact) bool { return !slices.Contains(f.Lanes, allClients) }
+	switch {
+	case run.burst == "":
+	case run.atKey != later.atKey:
+		return run.atKey
+	case atWitness(run) != atWitness(later):
+		return atWitness(run)
+	default:
+		return run.Until-run.At > later.Until-later.At
 	}
 	if c.revision > 0 && run.compacts >= c.revision {
 		return true

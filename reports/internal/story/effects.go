@@ -101,13 +101,19 @@ func (t *teller) clientEffect(f fault) effect {
 		client = t.ClientName(int(n))
 		e.lanes = []string{client}
 	}
-	if n, ok := relayedClient(measured["client"]); ok {
-		client = t.ClientName(n)
-		e.lanes = []string{client}
+	sharers := sharersOf(measured)
+	if len(sharers) > 0 {
+		client, e.lanes = t.ClientName(sharers[0]), []string{t.ClientName(sharers[0])}
 	}
-	sharers, _ := measured["shared_by"].([]any)
-	if sharers != nil {
-		client, e.lanes = t.sharedClient(sharers)
+	if len(sharers) > 1 {
+		var numbers []string
+		for _, n := range sharers {
+			numbers = append(numbers, strconv.Itoa(n))
+		}
+		client = "the shared connection of the clients " + phrase.List(numbers)
+	}
+	if f.step.takesAnyMessage() { // a run has too many of these faults to give each client a lane
+		e.lanes = t.witnessLanes(sharers)
 	}
 	subject := phrase.Capital(client)
 	switch does := f.Traits(); {
@@ -131,30 +137,38 @@ func (t *teller) clientEffect(f fault) effect {
 	return e
 }
 
-// relayedClient returns the number of a client that the relay calls A to Z, or by that number.
-func relayedClient(called any) (number int, isKnown bool) {
-	text, _ := called.(string)
-	if len(text) == 1 && text >= "A" && text <= "Z" {
-		return int(text[0] - 'A'), true
+// sharersOf returns the clients whose connections a fault at a request has affected. The relay calls a client A to Z, or
+// by its number.
+func sharersOf(measured map[string]any) (clients []int) {
+	shared, _ := measured["shared_by"].([]any)
+	for _, sharer := range shared {
+		n, _ := evidence.JSON(sharer).(int64)
+		clients = append(clients, int(n))
 	}
-	number, err := strconv.Atoi(text)
-	return number, err == nil
+	called, _ := measured["client"].(string)
+	number, err := strconv.Atoi(called)
+	switch {
+	case clients != nil:
+		return clients
+	case len(called) == 1 && called >= "A" && called <= "Z":
+		return []int{int(called[0] - 'A')}
+	case err == nil:
+		return []int{number}
+	}
+	return nil
 }
 
-// sharedClient names the connections that several clients share. Its lanes are those of the witness's clients.
-func (t *teller) sharedClient(sharers []any) (subject string, lanes []string) {
-	var numbers []string
-	for _, sharer := range sharers {
-		n, _ := evidence.JSON(sharer).(int64)
-		numbers = append(numbers, strconv.FormatInt(n, 10))
-		if slices.ContainsFunc(t.Witness, func(o Op) bool { return o.Client == int(n) }) {
-			lanes = append(lanes, t.ClientName(int(n)))
+// witnessLanes returns the lanes of those clients that take part in the witness, or else that of all clients.
+func (t *teller) witnessLanes(clients []int) (lanes []string) {
+	for _, n := range clients {
+		if slices.ContainsFunc(t.Witness, func(o Op) bool { return o.Client == n }) {
+			lanes = append(lanes, t.ClientName(n))
 		}
 	}
 	if lanes == nil {
-		lanes = []string{allClients}
+		return []string{allClients}
 	}
-	return "the shared connection of the clients " + phrase.List(numbers), lanes
+	return lanes
 }
 
 // message names what a fault has stopped that took whichever message came next, such as `The reply to “GET k1”`.

@@ -108,6 +108,10 @@ func (f *fault) way() string {
 // measure sets from and to.
 func (f *fault) measure() {
 	f.from, f.to = f.Since(), history.Forever
+	if f.Is("request:reset") && f.step.takesAnyMessage() { // its client may connect again at once
+		f.to = f.from
+		return
+	}
 	for _, e := range f.events {
 		if v, _ := evidence.Read(e); v.Phase == evidence.Heal {
 			f.to = e.Time
