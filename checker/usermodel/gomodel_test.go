@@ -116,3 +116,24 @@ func TestAnUnknownOutcomeIsNoTwinOfASlowOperation(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 }
+
+// endingContext has ended, but has not yet told the contexts that are derived from it. Each context passes through that state.
+type endingContext struct {
+	context.Context //nolint:containedctx // it is a context itself
+}
+
+func (endingContext) Err() error { return context.DeadlineExceeded }
+
+// A nondeterministic model refuses all steps once its context has ended.
+func TestTheEndOfTheContextRefutesNothing(t *testing.T) {
+	t.Parallel()
+	anything := porcupine.NondeterministicModel{
+		Init: func() []any { return []any{0} },
+		Step: func(state, _, _ any) []any { return []any{state} },
+	}
+	m := usermodel.GoModel{Model: anything.ToModel()}
+	r := m.Check(endingContext{t.Context()}, []porcupine.Operation{{Call: 1, Return: 2}}, usermodel.GoOptions{})
+	if r.Verdict() == checker.Invalid {
+		t.Error("a correct history was refuted")
+	}
+}

@@ -64,12 +64,15 @@ func (p *Part) decide(ctx, searching context.Context, o GoOptions, triesModel bo
 	if searching.Err() != nil {
 		return
 	}
-	problem := p.problem(ctx)
+	// StepContext may refuse all steps once its context has ended. The search must watch that very context: a derived one
+	// ends a moment later, and until then the refusals would count as a proof.
+	problem := p.problem(searching)
 	problem.KeepsOrder = o.ConfirmsValid
 	r := problem.Find(searching, o.Memory)
 	if errors.Is(r.Err, context.Canceled) {
 		return
 	}
+	problem.Step = p.stepWithin(ctx, problem.Equality())
 	problem = lenient(problem)
 	if r.Verdict == checker.Invalid && p.doubted != nil {
 		culprit := p.Operations[problem.Witness(ctx, r).Culprit]
@@ -105,8 +108,14 @@ func (p *Part) problem(ctx context.Context) orders.Problem {
 		sameOutput, _ := orders.Compare(x.Output, y.Output)
 		return sameOutput
 	}
-	isEqual := problem.Equality()
-	problem.Step = func(state any, call int, _ orders.Upcoming) (any, bool) {
+	problem.Step = p.stepWithin(ctx, problem.Equality())
+	return problem
+}
+
+// stepWithin returns the Step of the part's problem, which passes ctx to the model.
+func (p *Part) stepWithin(ctx context.Context, isEqual func(a, b any) bool) func(any, int, orders.Upcoming) (any, bool) {
+	m := p.model
+	return func(state any, call int, _ orders.Upcoming) (any, bool) {
 		op := &p.Operations[call]
 		switch {
 		case !m.isUnknown(op):
@@ -120,7 +129,6 @@ func (p *Part) problem(ctx context.Context) orders.Problem {
 		}
 		return next, legal
 	}
-	return problem
 }
 
 // isNondeterministic reports whether a model comes from porcupine.NondeterministicModel.ToModel. A model cannot tell that
