@@ -145,6 +145,9 @@ func checkParts(ctx context.Context, parts []*Part, o GoOptions) GoResult {
 	work := func() {
 		for i := int(taken.Add(1)) - 1; i < len(parts); i = int(taken.Add(1)) - 1 {
 			parts[i].decide(ctx, searching, o, i == 0)
+			if o.Patience == 0 && parts[i].settlesVerdict() {
+				stop(nil) // on a busy processor, the loop below would do that only many milliseconds later
+			}
 			ended <- parts[i]
 		}
 	}
@@ -159,7 +162,7 @@ func checkParts(ctx context.Context, parts []*Part, o GoOptions) GoResult {
 		select {
 		case part := <-ended:
 			r.Parts, r.Hanging, r.Err, isStuck = append(r.Parts, part), r.Hanging-1, cmp.Or(r.Err, part.err), false
-			if impatient == nil && (part.verdict == checker.Invalid || part.err != nil) {
+			if impatient == nil && part.settlesVerdict() {
 				impatient = time.After(o.Patience)
 			}
 		case <-ticker.C:

@@ -2,6 +2,7 @@ package usermodel_test
 
 import (
 	"context"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -136,4 +137,19 @@ func TestTheEndOfTheContextRefutesNothing(t *testing.T) {
 	if r.Verdict() == checker.Invalid {
 		t.Error("a correct history was refuted")
 	}
+}
+
+func TestWithoutPatienceNoPartBeginsAfterAnIllegalOne(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	synctest.Test(t, func(t *testing.T) { // its clock stands still, so no part counts as hard
+		m, laterSteps := sums, 0
+		m.Step = func(sum, in, out any) (bool, any) {
+			laterSteps += in.(int)
+			return out != -1, sum
+		}
+		ops := []porcupine.Operation{{ClientId: 0, Input: 0, Output: -1}, {ClientId: 1, Input: 1}}
+		if got := m.Check(t.Context(), ops, usermodel.GoOptions{}).Verdict(); got != checker.Invalid || laterSteps > 0 {
+			t.Errorf("got %v after %d steps in the second part", got, laterSteps)
+		}
+	})
 }

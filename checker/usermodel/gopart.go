@@ -36,6 +36,9 @@ type Part struct {
 // Witness returns the witness of an illegal part, or nil.
 func (p *Part) Witness() *orders.Witness { return p.witness }
 
+// settlesVerdict reports whether the history is not valid, whatever the other parts show.
+func (p *Part) settlesVerdict() bool { return p.verdict == checker.Invalid || p.err != nil }
+
 func (p *Part) violatedAt() int64 {
 	if p.witness == nil {
 		return Never
