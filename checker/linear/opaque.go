@@ -30,9 +30,9 @@ func (p *plan) byOpaqueModel(pt part, pr *problem, m model.Opaque) decision {
 	case r.Verdict == checker.Valid:
 		return decision{verdict: checker.Valid, engine: Search}
 	case errors.Is(r.Err, orders.ErrMemory):
-		return p.unknown(pt, Search, r.Passed, errMemory)
+		return p.undecided(pt, calls, r, errMemory)
 	case r.Err != nil && p.b.ctx.Err() != nil:
-		return p.unknown(pt, Search, r.Passed, errTime)
+		return p.undecided(pt, calls, r, errTime)
 	case r.Err != nil:
 		return p.unknown(pt, Search, r.Passed, r.Err)
 	}
@@ -45,6 +45,16 @@ func (p *plan) byOpaqueModel(pt part, pr *problem, m model.Opaque) decision {
 		return decision{engine: Search, reason: acceptedWitness}
 	}
 	d.anomalies = []checker.Anomaly{p.opaqueAnomaly(pt.v.h, calls, w)}
+	return d
+}
+
+// undecided says which limit a search has reached, where it was stuck, and what would help.
+func (p *plan) undecided(pt part, calls []entry, r orders.Result, limit error) decision {
+	h, stuck := pt.v.h, int(calls[r.Stuck].id)
+	operation := fmt.Sprintf("%s of %s at %s", h.F(stuck), h.Who(stuck), returned(h, stuck))
+	d := p.unknown(pt, Search, r.Passed, limit)
+	d.reason = fmt.Sprintf("%s. %s %s; mark the errors that have no effect, use fewer clients at once, or spread the operations over more keys",
+		d.reason, r.StuckAt(operation), orders.WhySlow)
 	return d
 }
 

@@ -88,3 +88,23 @@ func TestTheWitnessOfAnOwnModelHasTheResultTheStateAndFewOperations(t *testing.T
 		}
 	})
 }
+
+func TestAnUndecidedOwnModelSaysWhereItsSearchIsStuck(t *testing.T) {
+	sum := model.New("sum", 0, func(sum int, op history.Operation) (int, bool) {
+		if op.F == "add" {
+			return sum + op.Int(), true
+		}
+		return sum, op.Returned(sum)
+	})
+	rec := history.NewRecorder()
+	for bit := range 30 { // each combination of these timeouts gives another sum
+		rec.Invoke(bit+1, "add", "k", 1<<bit).Return(nil, errors.New("timeout"))
+	}
+	rec.Invoke(0, "read", "k", nil).Return(-1, nil)
+	r := New(Options{Model: sum, Memory: 1 << 20}).Check(t.Context(), rec.History())
+	for _, want := range []string{"the memory limit", "got stuck at read of ", "with 30 timeouts open", "mark the errors that have no effect"} {
+		if r.Verdict != checker.Unknown || !strings.Contains(r.Reason, want) {
+			t.Errorf("got %v; want %q", r, want)
+		}
+	}
+}

@@ -88,7 +88,7 @@ func (p *Part) decide(ctx, searching context.Context, o GoOptions, triesModel bo
 	}
 	if r.Err != nil {
 		op := p.Operations[r.Stuck]
-		p.stuck = stuckAt(fmt.Sprintf("%s of client %d", p.model.Label(op), op.ClientId), r)
+		p.stuck = r.StuckAt(fmt.Sprintf("%s of client %d", p.model.Label(op), op.ClientId))
 	}
 }
 

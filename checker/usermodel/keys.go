@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/faultline-dev/faultline/checker"
@@ -54,12 +55,6 @@ func confirm(ctx context.Context, p orders.Problem, r orders.Result) decision {
 		d.doubt = r.Err.Error()
 	}
 	return d
-}
-
-// stuckAt says where an undecided search has ended. `operation` describes the call Result.Stuck.
-func stuckAt(operation string, r orders.Result) string {
-	return fmt.Sprintf(" All orders that were tried got stuck at %s, after %s and with %s open.",
-		operation, phrase.Plural(r.Passed, "operation"), phrase.Plural(r.Timeouts, "timeout"))
 }
 
 // A teller puts the calls and states of a key into words.
@@ -165,8 +160,7 @@ func (r *report) finish(advice string) Detail {
 	case why == "" && len(r.found.Anomalies) > 0:
 		why = "the search is long, and another key already has an anomaly"
 	case why == "", why == orders.ErrMemory.Error():
-		why = cmp.Or(why, checker.TimeLimit) + "." + r.stuck + " Unknown outcomes make the search slow, and so do states that differ " +
-			"only in the order of their entries; " + advice
+		why = cmp.Or(why, checker.TimeLimit) + ". " + strings.TrimSpace(r.stuck+" "+orders.WhySlow) + "; " + advice
 	}
 	r.found.Unknown(fmt.Sprintf("%s cannot be decided: %s", phrase.Plural(r.open, "key"), why))
 	return r.Detail

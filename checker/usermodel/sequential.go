@@ -149,7 +149,7 @@ func (o *oracle) checkAll(ctx context.Context, keys []*key) {
 			w.aside(func() { k.decision = confirm(ctx, k.problem(o, func(int) {}), r) })
 		}
 		if i := k.sources[r.Stuck]; r.Err != nil {
-			k.stuck = stuckAt(fmt.Sprintf("%s of %s at %s", o.h.F(i), o.h.Who(i), checker.At(o.h.Done(i))), r)
+			k.stuck = r.StuckAt(fmt.Sprintf("%s of %s at %s", o.h.F(i), o.h.Who(i), checker.At(o.h.Done(i))))
 		}
 	}
 	if atOnce := min(len(keys), keysAtOnce); atOnce > 1 {

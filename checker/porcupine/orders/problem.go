@@ -12,6 +12,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
 // A Problem is some calls on one object, and the model of that object.
@@ -63,6 +64,15 @@ type Result struct {
 	// deadEnd is the end of the longest order. If the verdict is invalid, Problem.Witness completes it.
 	deadEnd *Witness
 }
+
+// StuckAt returns a sentence about where an undecided search has ended. `operation` describes the call Stuck.
+func (r Result) StuckAt(operation string) string {
+	return fmt.Sprintf("All orders that were tried got stuck at %s, after %s and with %s open.",
+		operation, phrase.Plural(r.Passed, "operation"), phrase.Plural(r.Timeouts, "timeout"))
+}
+
+// WhySlow leads from StuckAt to the advice for the user of an undecided search.
+const WhySlow = "Unknown outcomes make the search slow, and so do states that differ only in the order of their entries"
 
 // ErrMemory means that a search has reached its limit on memory.
 var ErrMemory = errors.New("the memory limit was reached")
