@@ -3,6 +3,7 @@ package orders
 import (
 	"container/heap"
 	"slices"
+	"time"
 )
 
 // horizonOf returns how many levels a dive may go back. A wrong history wastes the time for these levels, since the sweep
@@ -70,13 +71,19 @@ func (s *search[S]) perform(t task) {
 
 // postponeOptional adds the next stage of a task that has optional calls to try.
 func (s *search[S]) postponeOptional(t task) {
-	stage := t.stage + 1
-	if stage == freshOptional && len(s.optionalOf(t.level, stage)) == 0 {
+	stage, invoked := t.stage+1, s.invokedOptional(t.level)
+	if invoked == 0 || stage > freshOptional && len(s.optionalOf(t.level, stage)) == 0 {
+		return
+	}
+	if stage == freshOptional && s.optional[invoked-1].from < s.freshSince(t.level) {
 		stage++
 	}
-	if len(s.optionalOf(t.level, stage)) > 0 {
-		s.tasks.delay(t.place, stage, max(freshDebt, optionalDebt*(stage-freshOptional)))
-	}
+	s.tasks.delay(t.place, stage, max(freshDebt, optionalDebt*(stage-freshOptional)))
+}
+
+// freshSince returns the time from which an optional call counts as just invoked.
+func (t *timeline) freshSince(level int32) time.Duration {
+	return t.certain[max(0, level-freshLevels)].From
 }
 
 // optionalOf returns the kinds of optional calls that a stage tries. A call that times out mostly takes effect about as
@@ -85,7 +92,7 @@ func (s *search[S]) postponeOptional(t task) {
 func (s *search[S]) optionalOf(level, stage int32) []int32 {
 	const growth = 4
 	kinds := s.latestOfKinds(level)
-	since := s.certain[max(0, level-freshLevels)].From
+	since := s.freshSince(level)
 	from, to := 0, 0
 	for to < len(kinds) && s.optional[kinds[to]].from >= since {
 		to++

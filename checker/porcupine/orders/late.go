@@ -1,9 +1,6 @@
 package orders
 
-import (
-	"slices"
-	"time"
-)
+import "slices"
 
 // Porcupine's users record a timeout as a call that returns after all others, with a result that is legal in every
 // state. Such a late call is like an optional one, for which the search has better rules. So Find first lets late calls
@@ -14,25 +11,20 @@ import (
 // all invocations, but is not so long.
 const lateReturns = 16
 
-// moveLateCalls makes the long calls optional that return after the last invocation.
-func (t *timeline) moveLateCalls(lastInvocation time.Duration, required []int) {
-	last := len(t.certain)
-	for last > 0 && t.certain[last-1].To >= lastInvocation {
-		last--
-	}
-	if last < lateReturns {
+// addLastCalls adds the calls that return after the last invocation. The long ones become optional.
+func (t *timeline) addLastCalls(last []certainCall, required []int) {
+	if len(t.certain) < lateReturns {
+		t.certain = append(t.certain, last...)
 		return
 	}
-	longSince := t.certain[last-lateReturns].To
-	kept := t.certain[:last]
-	for _, c := range t.certain[last:] {
+	longSince := t.certain[len(t.certain)-lateReturns].To
+	for _, c := range last {
 		if _, isRequired := slices.BinarySearch(required, int(c.call)); isRequired || c.From > longSince {
-			kept = append(kept, c)
+			t.certain = append(t.certain, c)
 		} else {
 			t.optional = append(t.optional, optionalCall{from: c.From, call: c.call, isLate: true})
 		}
 	}
-	t.certain = kept
 }
 
 // hidingLevels is for how many levels after its invocation the search tries to hide a late call.

@@ -3,7 +3,6 @@ package orders
 import (
 	"cmp"
 	"reflect"
-	"slices"
 	"sort"
 	"sync"
 
@@ -281,8 +280,8 @@ func (s *search[S]) tryOptional(at place, latestOfKinds []int32) {
 func (s *search[S]) latestOfKinds(level int32) []int32 {
 	if invoked := s.invokedOptional(level); invoked != s.kindsInvoked {
 		s.kinds, s.kindsInvoked = s.kinds[:0], invoked
-		for i, o := range slices.Backward(s.optional[:invoked]) {
-			if later := s.twins[o.kind][o.earlierTwins+1:]; len(later) == 0 || int(later[0]) >= invoked {
+		for i := invoked - 1; i >= 0; i-- {
+			if int(s.optional[i].nextTwin) >= invoked {
 				s.kinds = append(s.kinds, int32(i))
 			}
 		}

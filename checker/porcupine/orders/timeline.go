@@ -30,6 +30,8 @@ type certainCall struct {
 	slot uint32
 	// earlier is the next rank whose call was invoked before this one.
 	earlier int32
+	// invoked counts the optional calls that were invoked by the time that this one returns.
+	invoked int32
 }
 
 type optionalCall struct {
@@ -37,6 +39,8 @@ type optionalCall struct {
 	call int32
 	// kind is the position of the call's twins in timeline.twins, and earlierTwins is its own position among them.
 	kind, earlierTwins int32
+	// nextTwin is the position of the next call of this kind, or the length of timeline.optional.
+	nextTwin int32
 	// isLate is set for a call that is optional only for the search; see late.go.
 	isLate bool
 }
@@ -49,22 +53,30 @@ func newTimeline(p Problem, required []int) *timeline {
 	t, _ := spareTimelines.Get().(*timeline)
 	t.certain, t.optional = slices.Grow(t.certain[:0], len(p.Spans)), t.optional[:0]
 	lastInvocation := time.Duration(math.MinInt64)
-	for i, span := range p.Spans {
+	for _, span := range p.Spans {
 		lastInvocation = max(lastInvocation, span.From)
-		if span.Optional() {
+	}
+	var last []certainCall // these are sorted apart, since each long one would slow down sortByReturn
+	for i, span := range p.Spans {
+		switch {
+		case span.Optional():
 			t.optional = append(t.optional, optionalCall{from: span.From, call: int32(i)})
-		} else {
+		case span.To >= lastInvocation:
+			last = append(last, certainCall{Span: span, call: int32(i)})
+		default:
 			t.certain = append(t.certain, certainCall{Span: span, call: int32(i)})
 		}
 	}
 	sortByReturn(t.certain)
+	sortByReturn(last)
 	unknown := len(t.optional)
-	t.moveLateCalls(lastInvocation, required)
+	t.addLastCalls(last, required)
 	t.hasLate = len(t.optional) > unknown
 	slices.SortStableFunc(t.optional, func(a, b optionalCall) int { return cmp.Compare(a.from, b.from) })
 	t.findTwins(p.AreTwins)
 	t.assignSlots()
 	t.linkEarlier()
+	t.countInvoked()
 	return t
 }
 
@@ -102,6 +114,11 @@ func (t *timeline) findTwins(areTwins func(a, b int) bool) {
 			kind, t.twins = len(t.twins), append(t.twins, nil)
 		}
 		o.kind, o.earlierTwins = int32(kind), int32(len(t.twins[kind]))
+		o.nextTwin = int32(len(t.optional))
+		if o.earlierTwins > 0 {
+			previous := t.twins[kind][o.earlierTwins-1]
+			t.optional[previous].nextTwin = int32(i)
+		}
 		t.twins[kind] = append(t.twins[kind], int32(i))
 	}
 }
@@ -133,6 +150,17 @@ func (t *timeline) linkEarlier() {
 	}
 }
 
+func (t *timeline) countInvoked() {
+	invoked := 0
+	for i := range t.certain {
+		c := &t.certain[i]
+		for invoked < len(t.optional) && t.optional[invoked].from <= c.To {
+			invoked++
+		}
+		c.invoked = int32(invoked)
+	}
+}
+
 // end returns the rank after the last one.
 func (t *timeline) end() int32 { return int32(len(t.certain)) }
 
@@ -147,12 +175,4 @@ func (t *timeline) nextOpen(rank, level int32) int32 {
 }
 
 // invokedOptional returns how many optional calls were invoked by the time that the call of `level` returns.
-func (t *timeline) invokedOptional(level int32) int {
-	count, _ := slices.BinarySearchFunc(t.optional, t.certain[level].To, func(o optionalCall, now time.Duration) int {
-		if o.from <= now {
-			return -1
-		}
-		return 1
-	})
-	return count
-}
+func (t *timeline) invokedOptional(level int32) int { return int(t.certain[level].invoked) }
