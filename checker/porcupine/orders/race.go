@@ -22,7 +22,7 @@ const (
 	askingPorcupine                 // makes sure that we accept whatever Porcupine accepts
 )
 
-// These amounts of work are roughly in proportion to their times with a simple model. A turn takes under a millisecond.
+// These amounts of work are roughly in proportion to their times with a simple model. A usual turn takes under a millisecond.
 const lookupWork, equalWork, stepWork, turnWork = 1, 8, 16, 1 << 15
 
 var errNoVerdict = errors.New("this search has ended without a verdict")
@@ -45,6 +45,8 @@ type race struct {
 
 // A runner is one search of a race.
 type runner struct {
+	headway
+
 	race     *race
 	strategy strategy
 	// credit is the work that the search may do before its turn ends, and bytes is its memory.
@@ -68,19 +70,17 @@ func (r *race) run() {
 	}
 }
 
-// round gives each rival a turn. The sweeps get long turns, since a search that stays stuck mostly has a wrong history.
-// So does a trace that has come further than the main search.
+// round gives each rival a turn, and grants the main search its next one.
 func (r *race) round() {
 	if r.rivals == nil {
 		r.rivals, r.paused = []*runner{}, make(chan struct{})
 		r.admit(tracing, merging, askingPorcupine)
 	}
+	favourite := r.favourite()
+	r.main.grant(favourite)
 	for _, rival := range r.rivals {
-		work := r.turn / 2
-		if rival.isSweep() || rival.level > r.main.level {
-			work = 2 * r.turn
-		}
-		if rival.credit += work; rival.credit > 0 || r.isOver {
+		rival.grant(favourite)
+		if rival.credit > 0 || r.isOver {
 			rival.resume <- struct{}{}
 			<-r.paused
 		}
@@ -109,7 +109,9 @@ func (r *runner) isSweep() bool { return r.strategy == sweeping || r.strategy ==
 
 // compete searches, and hands in the result.
 func (r *runner) compete() {
-	switch race, result := r.race, r.race.search(r); {
+	race := r.race
+	result := race.search(r)
+	switch {
 	case result.Verdict != checker.Unknown && !race.isOver:
 		race.winner, race.isOver = result, true
 	case r == &race.main && race.longest.Err == nil, r.strategy != merging && result.Passed > race.longest.Passed:
@@ -123,7 +125,6 @@ func (r *runner) proceed() error {
 	for r.credit < 0 && !race.isOver && race.stop() == nil {
 		if r == &race.main {
 			race.round()
-			r.credit += race.turn
 		} else {
 			race.paused <- struct{}{}
 			<-r.resume
@@ -139,7 +140,9 @@ func (r *runner) proceed() error {
 // good progress. It can save only about as much as another search would need to catch up.
 func (r *runner) advanced(level int32, slots int) {
 	const stepsPerSlot, savedStepsPerLevel = 16, 4
-	if r.level = level; r.strategy == merging || level >= r.race.main.level { // the others only repeat the main search so far
+	r.level = level
+	r.reach(level)
+	if r.strategy == merging || level >= r.race.main.level { // the others only repeat the main search so far
 		most := r.race.turn + savedStepsPerLevel*stepWork*int(level)
 		r.credit = max(r.credit, min(r.credit+stepsPerSlot*stepWork*slots, most))
 	}
