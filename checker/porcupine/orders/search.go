@@ -289,9 +289,21 @@ func (s *search[S]) latestOfKinds(level int32) []int32 {
 	return s.kinds
 }
 
+// isNeedless reports whether the optional call that leads to a visit has changed nothing in one of its possible states.
+func (s *search[S]) isNeedless(v *visit[S], possible *state) bool {
+	if !s.remembers(v.parent) {
+		return false
+	}
+	parent := s.at(v.parent)
+	return v.usedCount > parent.usedCount && possible.id == parent.state.id
+}
+
 func (s *search[S]) arrive(level int32, v *visit[S]) {
 	if v.state.each != nil {
 		for _, possible := range *v.state.each {
+			if s.isNeedless(v, &possible) {
+				continue
+			}
 			single := *v
 			single.state = possible
 			s.arrive(level, &single)

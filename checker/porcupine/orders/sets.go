@@ -46,13 +46,12 @@ func (u *usedSet) has(i int) bool {
 }
 
 func (u *usedSet) with(i int) *usedSet {
-	var words []uint64
+	var old []uint64
 	if u != nil {
-		words = slices.Clone(u.words)
+		old = u.words
 	}
-	if missing := i/wordBits + 1 - len(words); missing > 0 {
-		words = append(words, make([]uint64, missing)...)
-	}
+	words := make([]uint64, max(len(old), i/wordBits+1))
+	copy(words, old)
 	words[i/wordBits] |= 1 << (i % wordBits)
 	return &usedSet{words}
 }

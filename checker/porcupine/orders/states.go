@@ -63,10 +63,11 @@ func (s *stepper) newState(value any) state {
 	s.lastID++
 	fresh := state{value: value, id: s.lastID}
 	if all := s.alternatives(value); len(all) > 1 {
-		fresh.each = new([]state)
-		for one := range slices.Chunk(all, 1) {
-			*fresh.each = append(*fresh.each, s.newState(one))
+		each := make([]state, len(all))
+		for i := range all {
+			each[i] = s.newState(all[i : i+1 : i+1])
 		}
+		fresh.each = &each
 	}
 	if s.hashing != byState || fresh.each != nil {
 		return fresh
@@ -118,12 +119,23 @@ func (s *stepper) carefulStep(from *state, call int32) *step {
 	if known.legal && known.next.id != from.id && !known.isCompared && isWorthIt {
 		known.isCompared = true
 		s.compared++
-		if s.isEqual(from.value, known.next.value) {
-			known.next = *from
-			s.unchanged++
+		if known.next.each == nil {
+			s.recognize(&known.next, from)
+			return known
+		}
+		for i := range *known.next.each {
+			s.recognize(&(*known.next.each)[i], from)
 		}
 	}
 	return known
+}
+
+// recognize replaces a state by the one before its step, if the two are equal.
+func (s *stepper) recognize(next, from *state) {
+	if s.isEqual(from.value, next.value) {
+		*next = *from
+		s.unchanged++
+	}
 }
 
 // Equality returns the function that compares two states.
