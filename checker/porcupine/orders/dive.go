@@ -1,7 +1,6 @@
 package orders
 
 import (
-	"container/heap"
 	"slices"
 	"time"
 )
@@ -173,7 +172,7 @@ func (s *search[S]) pushWidening(at place) {
 
 // delay adds a task with more debt than the current one.
 func (q *tasks) delay(at place, stage, debt int32) {
-	heap.Push(&q.postponed, task{at, stage, q.debt + debt})
+	q.postponed.push(task{at, stage, q.debt + debt})
 }
 
 // advanced notes that the dive has come further than ever, which shows that its optional calls were of use.
@@ -195,8 +194,7 @@ func (q *tasks) takeBatch(prefersMany bool) bool {
 		case last >= 0 && (len(q.postponed) == 0 || q.stack[last].priority() >= q.postponed[0].priority()):
 			q.batch, q.stack = append(q.batch, q.stack[last]), q.stack[:last]
 		case len(q.postponed) > 0:
-			t, _ := heap.Pop(&q.postponed).(task)
-			q.batch = append(q.batch, t)
+			q.batch = append(q.batch, q.postponed.pop())
 		}
 	}
 	return len(q.batch) > 0
@@ -211,22 +209,37 @@ func (q *tasks) next() task {
 	return t
 }
 
-// postponed implements heap.Interface.
-type postponed []task //nolint:recvcheck // container/heap needs both kinds of receivers
+// postponed is a binary heap whose first task has the highest priority. container/heap would allocate for each task.
+type postponed []task
 
-func (p postponed) Len() int           { return len(p) }
-func (p postponed) Less(i, j int) bool { return p[i].priority() > p[j].priority() }
-func (p postponed) Swap(i, j int)      { p[i], p[j] = p[j], p[i] }
-
-func (p *postponed) Push(t any) {
-	added, _ := t.(task)
-	*p = append(*p, added)
+func (p *postponed) push(t task) {
+	*p = append(*p, t)
+	heap := *p
+	for i := len(heap) - 1; i > 0; {
+		parent := (i - 1) / 2
+		if heap[i].priority() <= heap[parent].priority() {
+			return
+		}
+		heap[i], heap[parent] = heap[parent], heap[i]
+		i = parent
+	}
 }
 
-func (p *postponed) Pop() any {
-	last := (*p)[len(*p)-1]
-	*p = (*p)[:len(*p)-1]
-	return last
+func (p *postponed) pop() task {
+	first, last := (*p)[0], len(*p)-1
+	(*p)[0] = (*p)[last]
+	*p = (*p)[:last]
+	heap := *p
+	for i, child := 0, 1; child < last; i, child = child, 2*child+1 {
+		if child+1 < last && heap[child+1].priority() > heap[child].priority() {
+			child++
+		}
+		if heap[child].priority() <= heap[i].priority() {
+			break
+		}
+		heap[i], heap[child] = heap[child], heap[i]
+	}
+	return first
 }
 
 // upcomingSteps is the search's Upcoming: the steps of the current visit, and of the other ones in a dive's batch.
