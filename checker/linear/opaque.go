@@ -50,11 +50,11 @@ func (p *plan) byOpaqueModel(pt part, pr *problem, m model.Opaque) decision {
 
 // undecided says which limit a search has reached, where it was stuck, and what would help.
 func (p *plan) undecided(pt part, calls []entry, r orders.Result, limit error) decision {
+	const advice = "mark the errors that have no effect, use fewer clients at once, or spread the operations over more keys"
 	h, stuck := pt.v.h, int(calls[r.Stuck].id)
 	operation := fmt.Sprintf("%s of %s at %s", h.F(stuck), h.Who(stuck), returned(h, stuck))
 	d := p.unknown(pt, Search, r.Passed, limit)
-	d.reason = fmt.Sprintf("%s. %s %s; mark the errors that have no effect, use fewer clients at once, or spread the operations over more keys",
-		d.reason, r.StuckAt(operation), orders.WhySlow)
+	d.reason = fmt.Sprintf("%s. %s %s; %s", d.reason, r.StuckAt(operation), orders.WhySlow, advice)
 	return d
 }
 

@@ -102,7 +102,8 @@ func TestAnUndecidedOwnModelSaysWhereItsSearchIsStuck(t *testing.T) {
 	}
 	rec.Invoke(0, "read", "k", nil).Return(-1, nil)
 	r := New(Options{Model: sum, Memory: 1 << 20}).Check(t.Context(), rec.History())
-	for _, want := range []string{"the memory limit", "got stuck at read of ", "with 30 timeouts open", "mark the errors that have no effect"} {
+	facts := []string{"the memory limit", "got stuck at read of ", "with 30 timeouts open", "mark the errors that have no effect"}
+	for _, want := range facts {
 		if r.Verdict != checker.Unknown || !strings.Contains(r.Reason, want) {
 			t.Errorf("got %v; want %q", r, want)
 		}
