@@ -8,6 +8,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/coverage/advice"
 	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/history"
+	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
@@ -59,10 +60,11 @@ func (m *measure) successesBy(spans []faults.Span, counts func(op int) bool) (du
 	return during, outside, calm + max(0, m.h.Invoke(m.h.Len()-1)-faultyUntil)
 }
 
-// available returns for how long the system should have served during the spans.
+// available returns for how long the system should have served during the spans. Paused clients do nothing, and block
+// their locks.
 func (m *measure) available(spans []faults.Span) (sum time.Duration) {
 	for _, s := range spans {
-		if m.stop() == nil && !m.mayStopService(s) {
+		if m.stop() == nil && !m.mayStopService(s) && !s.Traits().Has(traits.PausesClient) {
 			sum += max(0, s.End-s.Start-max(m.o.Failover, leastFailover))
 		}
 	}

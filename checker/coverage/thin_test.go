@@ -46,6 +46,7 @@ func TestARunWithHardlyAnySuccessDuringItsFaultsIsNotValid(t *testing.T) {
 	const rarely = 3 * time.Second
 	one := fault{name: "partition", arg: "one", targets: []any{"n1"}, from: 5 * time.Second, to: 13 * time.Second}
 	two := fault{name: "partition", arg: "majority", targets: []any{"n1", "n2"}, from: one.from, to: one.to}
+	holders := fault{name: "pause", arg: "clients", targets: []any{"clients"}, from: one.from, to: one.to}
 	for name, c := range map[string]struct {
 		acted       fault
 		usual, rare time.Duration
@@ -56,11 +57,12 @@ func TestARunWithHardlyAnySuccessDuringItsFaultsIsNotValid(t *testing.T) {
 		"three holds after the fail-over": {one, 100 * ms, rarely, coverage.Options{Failover: 4 * time.Second}, "only 3 holds"},
 		"half as many as usual":           {one, 100 * ms, 200 * ms, coverage.Options{}, ""},
 		"no majority":                     {two, 100 * ms, rarely, coverage.Options{}, ""},
+		"paused holders block the lock":   {holders, 100 * ms, rarely, coverage.Options{}, ""},
 		"a fail-over takes that long":     {one, 100 * ms, rarely, coverage.Options{Failover: 8 * time.Second}, ""},
 		"slow without faults too":         {one, 500 * ms, rarely, coverage.Options{}, ""},
 		"a stored run keeps its rules":    {one, 100 * ms, rarely, coverage.Options{Version: 5}, ""},
 	} {
-		c.options.Faults = []string{"partition"}
+		c.options.Faults = []string{c.acted.name}
 		r := coverage.New(c.options).Check(t.Context(), thinRun(t, c.acted, c.usual, c.rare))
 		if !strings.Contains(r.Reason, c.want) || (r.Verdict == checker.Valid) != (c.want == "") {
 			t.Errorf("%s: got %v, %q; want %q", name, r.Verdict, r.Reason, c.want)
