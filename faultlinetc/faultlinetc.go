@@ -28,7 +28,6 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/faultlinetc/internal/adopted"
-	"github.com/faultline-dev/faultline/faultlinetest"
 	"github.com/faultline-dev/faultline/nemesis"
 	faults "github.com/faultline-dev/faultline/nemesis/all"
 	"github.com/faultline-dev/faultline/options"
@@ -114,7 +113,7 @@ func (c *Cluster) Addr(node tc.Container, port int) string {
 // of the command, test.Options may have a "password".
 //
 // So that faults outlast a fail-over, the first Check cuts the leader off and measures how long one takes. The
-// option "failover-time" replaces that measurement.
+// option "failover-time" replaces that measurement. A lock gets the second run that [Run] explains.
 func (c *Cluster) Check(tb testing.TB, s clients.System, w workloads.Workload, test faultline.Test) faultline.Run {
 	tb.Helper()
 	defer c.active.Add(-1)
@@ -132,10 +131,10 @@ func (c *Cluster) Check(tb testing.TB, s clients.System, w workloads.Workload, t
 		test = test.Clone()
 		test.Options[rundir.FailoverOption] = c.failover
 	}
-	run := faultlinetest.Check(tb, faultline.Lab{
+	run := checkWithRestart(tb, faultline.Lab{
 		Systems: []clients.System{s}, Workloads: []workloads.Workload{w}, Faults: faults.All(),
 		Environments: []clients.Environment{c.adopted.Environment()},
-	}, test)
+	}, test, len(c.ids))
 	if test.Options[rundir.FailoverOption] == "" {
 		c.failover = run.Test.Options[rundir.FailoverOption]
 	}

@@ -17,9 +17,9 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/checker/coverage"
 	"github.com/faultline-dev/faultline/faultlinetc"
 	"github.com/faultline-dev/faultline/faultlinetest"
-	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 type addition struct {
@@ -87,7 +87,10 @@ func TestIntegrationTheDefaultFaultsOfAnObjectLoseReplies(t *testing.T) {
 		t.Errorf("got %v, want a write that took effect twice:\n%s", run, log.text)
 	}
 	for _, variant := range []string{"reset", "hold", "cut-client"} {
-		if !slices.ContainsFunc(run.Faults, func(f rundir.Fault) bool { return f.Arg == variant && f.Bit }) {
+		takesEffect := func(r coverage.Rule) bool {
+			return r.Met && strings.HasPrefix(r.Rule, "request:"+variant+" takes effect")
+		}
+		if !slices.ContainsFunc(run.Power.Rules, takesEffect) {
 			t.Errorf("request:%s has not taken effect", variant)
 		}
 	}

@@ -17,7 +17,9 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/clients/redis"
 	"github.com/faultline-dev/faultline/faultlinetc"
+	"github.com/faultline-dev/faultline/workloads/lock"
 )
 
 // A majority is a client of a lock on independent servers. It asks one after the other.
@@ -151,5 +153,21 @@ func TestIntegrationAPassedHuntSaysWhatItCouldNotTest(t *testing.T) {
 	if result.Verdict != checker.Valid || !strings.Contains(words, "restart with their data not tested") ||
 		!strings.Contains(words, "start it without AutoRemove") {
 		t.Errorf("the hunt has logged:%s", log.text)
+	}
+}
+
+// The kill outlasts each lease of the first run, which therefore cannot show that the server forgets its locks.
+func TestIntegrationCheckHoldsABuiltInLockAcrossARestart(t *testing.T) {
+	t.Parallel()
+	for appendOnly, want := range map[string]checker.Verdict{"yes": checker.Valid, "no": checker.Invalid} {
+		log := &errorLog{TB: t}
+		c := faultlinetc.Adopt(t, startRedis(t, tc.WithCmdArgs("--appendonly", appendOnly, "--appendfsync", "always")))
+		run := c.Check(log, redis.System(), lock.Workload(), faultline.Test{
+			Plan:    `{time: 6s, steps: [{fault: kill, at: 1s, for: 3s}]}`,
+			Options: map[string]string{"mode": "single", "data": "outside"},
+		})
+		if run.Verdict != want {
+			t.Errorf("appendonly %s: got %v, want %v: %s", appendOnly, run, want, log.text)
+		}
 	}
 }
