@@ -82,15 +82,15 @@ func TestRunRepeatsTheWorstRestartDuringAHold(t *testing.T) {
 	powerCut := fault("disk", "n1", "n2")
 	powerCut.Evidence = evidence.Facts{Disk: "torn"}.Into(nil)
 	all := fault("restart", "n1", "n2", "n3")
-	s := setup{nodes: 4}
-	s.system.Startup.Roles = rolesOf([]cluster.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}, {Name: "n4", Backend: true}})
+	var system clients.System
+	system.Startup.Roles = rolesOf([]cluster.Node{{Name: "n1"}, {Name: "n2"}, {Name: "n3"}, {Name: "n4", Backend: true}})
 	for want, faults := range map[string][]rundir.Fault{
 		`"kill", targets: [n1, n2, n3]`:           {fault("kill", "n1", "n2"), all},
 		`"disk:lose-unsynced", targets: [n1, n2]`: {powerCut, all},
 		`"rolling", targets: [n1, n2, n3]`:        {fault("rolling", "n1", "n2", "n3")},
 		"":                                        {fault("kill", "n1", "n4"), fault("pause", "n1", "n2")},
 	} {
-		if got := s.planOfRestart(faults); !strings.Contains(got, want) || (got == "") != (want == "") {
+		if got := planOfRestart(faults, system, 4); !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
