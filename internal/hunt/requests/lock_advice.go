@@ -63,6 +63,8 @@ func fixOfLock(o findings.Occurrence, found culprit.Culprit, a *attempt) string 
 	case o.Anomaly == locks.DoubleHold && o.Limitation == "" && a.scenario.Nests:
 		return "Count the holds of an owner. Remove the lock, and stop its renewals, only in the last release. " +
 			"Do not let a repeated request count twice."
+	case found.Effect == culprit.Abandoned:
+		return "If you give up a lock in the background, as after a failed renewal, tell the holder (lost) before you remove it."
 	case found.Effect == culprit.Removed:
 		return "Compare the owner and delete in one atomic step, such as a script or a transaction. " +
 			"Use a new owner for each acquire."

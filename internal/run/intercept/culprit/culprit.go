@@ -33,6 +33,8 @@ const (
 	Retaken     Effect = "retaken"
 	// Admitted means that the earlier holder's lock was intact, and that an acquire has let another client in.
 	Admitted Effect = "admitted"
+	// Abandoned means that the holder's own library has removed the lock in the background.
+	Abandoned Effect = "abandoned"
 	// Ignored means that no request is to blame, since the program has ignored a refusal.
 	Ignored Effect = "ignored"
 	// Lapsed means that no request is to blame, since the renewals of a holder have let its lease end.
@@ -132,10 +134,12 @@ func (r Run) ofDoubleHold(earlier, newest holder) Culprit {
 		case between(e) && renewsOver(e, earlier) && slices.ContainsFunc(created, sameLock):
 			return blame(e, Retaken, "It overwrote the lock while "+owner+" held it.")
 		case !between(e) || !removes(e) || refused(e):
-		case succeeded(e) && slices.ContainsFunc(created, sameLock):
-			return blame(e, Removed, "It removed the lock while "+owner+" held it.")
-		default:
+		case !succeeded(e) || !slices.ContainsFunc(created, sameLock):
 			doubt = true
+		case e.Worker == earlier.worker && e.Op == nemesis.InBackground && e.At > earlier.granted:
+			return blame(e, Abandoned, "It removed the lock while "+owner+" still relied on it.")
+		default:
+			return blame(e, Removed, "It removed the lock while "+owner+" held it.")
 		}
 	}
 	if doubt || newest.granted > r.leaseStart(earlier, created, newest.granted)+r.Lease { // it may simply have ended

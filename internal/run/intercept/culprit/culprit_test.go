@@ -82,6 +82,18 @@ func TestTheCulpritOfTwoHolders(t *testing.T) {
 	}
 }
 
+func TestAHolderThatRemovesItsOwnLockHasNotMistakenItsOwner(t *testing.T) {
+	for removal, want := range map[string]culprit.Effect{"B background": culprit.Abandoned, "A background": culprit.Removed} {
+		run, a := transcript(t, []string{
+			"B acquire: SET k B1 NX PX 1000 → OK (lease)", "B holds", removal + ": DEL k → 1", "C acquire: SET k C1 NX → OK", "C holds",
+		})
+		a.Name = locks.DoubleHold
+		if got := run.Of(a); got.Effect != want {
+			t.Errorf("%s: got %+v, want %s", removal, got, want)
+		}
+	}
+}
+
 func TestTheCulpritOfAnUnnoticedLoss(t *testing.T) {
 	const takes = "A acquire: SET k A1 NX PX 1000 → OK (lease); A holds; "
 	const takesToo = "B acquire: SET k B1 NX → OK; B holds; "
