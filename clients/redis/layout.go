@@ -61,14 +61,15 @@ func askStanding(ctx context.Context, t clients.Target) (standing, error) {
 
 // layoutOf returns the options for some servers. watched is what their sentinels know about the primary, or nil.
 func layoutOf(all []standing, watched options.Values) (options.Values, error) {
-	const failoverTime = "failover-time" // an option of the run
+	const failoverTime = "failover-time"        // an option of the run
+	const downAfter = "down-after-milliseconds" // a setting of the sentinels
 	isPrimary := func(s standing) bool { return s.isPrimary }
 	isReplica := func(s standing) bool { return !s.isPrimary }
 	switch {
 	case len(all) == 0:
 		return nil, errors.New("all containers are sentinels; pass their servers too")
 	case watched != nil: // with their default timers, sentinels take twice as long to elect a primary
-		takes := time.Duration(watched.Int("down-after-milliseconds"))*time.Millisecond + 2*election
+		takes := time.Duration(watched.Int(downAfter))*time.Millisecond + 2*election
 		return options.Values{"mode": sentinel, "primary": watched["name"], failoverTime: takes.String()}, nil
 	case all[0].nodeTimeout > 0 && slices.ContainsFunc(all, isReplica):
 		return options.Values{"mode": clustered, failoverTime: (all[0].nodeTimeout + election).String()}, nil
