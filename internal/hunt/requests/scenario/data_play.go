@@ -154,8 +154,8 @@ func (d *dataPlay) converge(ctx context.Context) error {
 	var differ time.Duration // when the first round with different values began
 	for began := d.now(); ; {
 		round := d.now()
-		values, complete := d.readAll(ctx)
-		switch {
+		values, failed := d.readAll(ctx)
+		switch complete := failed == nil; {
 		case complete && len(values) == 1:
 			return nil
 		case complete && differ == 0:
@@ -164,7 +164,7 @@ func (d *dataPlay) converge(ctx context.Context) error {
 			d.outcome.Stale = round - differ
 			d.outcome.StillStale = d.outcome.Stale >= patience
 		case round > began+patience+operationMost:
-			return errors.New("the final reads did not succeed")
+			return fmt.Errorf("the final reads did not succeed: %w", failed)
 		}
 		if d.outcome.StillStale || wait.Sleep(ctx, retryEvery) != nil {
 			return ctx.Err()
@@ -172,15 +172,17 @@ func (d *dataPlay) converge(ctx context.Context) error {
 	}
 }
 
-// readAll returns the distinct results of a read by each client.
-func (d *dataPlay) readAll(ctx context.Context) (values map[string]bool, complete bool) {
+// readAll returns the distinct results of a read by each client, and the error of a read that has failed.
+func (d *dataPlay) readAll(ctx context.Context) (values map[string]bool, failed error) {
 	ctx, cancel := context.WithTimeout(ctx, operationMost)
 	defer cancel()
-	values, complete = map[string]bool{}, true
+	values = map[string]bool{}
 	read := func(c *client, word string) {
 		done, _ := d.Do(ctx, c.worker, d.operation(word, Key))
 		values[fmt.Sprint(done.Value)] = true
-		complete = complete && done.Type == history.OK
+		if done.Type != history.OK {
+			failed = errors.New(done.Error)
+		}
 	}
 	if traits.OfWorkload(d.Workload.Name).Aside {
 		read(d.c, "load")
@@ -188,5 +190,5 @@ func (d *dataPlay) readAll(ctx context.Context) (values map[string]bool, complet
 	for _, c := range []*client{d.c, d.b, d.a} {
 		read(c, "read")
 	}
-	return values, complete
+	return values, failed
 }

@@ -29,6 +29,7 @@ const (
 	ignoresTTL   = "never expires a value"
 	readThenAdd  = "reads and writes a counter in two requests"
 	refusesWrite = "refuses all writes"
+	missIsError  = "returns an error for a missing key"
 )
 
 // A dataService is a store whose clients keep copies of the values that they have read.
@@ -104,6 +105,9 @@ func (c *dataClient) Read(_ context.Context, key string) (history.Reply, error) 
 	}
 	if !e.expires.IsZero() && time.Now().After(e.expires) {
 		return history.Reply{}, nil
+	}
+	if e.value == nil && c.bug == missIsError {
+		return history.Reply{}, errors.New("no such key")
 	}
 	return history.Reply{Value: e.value}, nil
 }
@@ -293,6 +297,13 @@ func TestAClientThatNeverWorksIsReported(t *testing.T) {
 	got := playData(register.Workload(), refusesWrite, "read").run(t)
 	if !errors.Is(got.err, scenario.ErrBroken) || !strings.Contains(got.err.Error(), "read-only") || got.events != nil {
 		t.Errorf("error %v, operations %q", got.err, got.outcomes())
+	}
+}
+
+func TestFinalReadsThatFailNameTheirError(t *testing.T) {
+	got := playData(cache.Workload(), missIsError, "delete").run(t)
+	if got.err == nil || !strings.Contains(got.err.Error(), "the final reads did not succeed: no such key") {
+		t.Errorf("error %v", got.err)
 	}
 }
 

@@ -127,6 +127,9 @@ func (r *testRun) Do(ctx context.Context, worker int, op history.Event) (history
 	if done.Type == history.OK || reply.Value != nil {
 		done.Value = reply.Value
 	}
+	if err != nil {
+		done.Error = err.Error()
+	}
 	done = r.record(done)
 	r.requests.End(worker, done)
 	if done.Type != history.Info {
