@@ -237,6 +237,29 @@ func TestAnObjectWithoutReadsIsToldOnlyOfItsOwnFields(t *testing.T) {
 	}
 }
 
+// A generator has no reads, and any one of its IDs fits the initial state. Yet its last calls show a counter that was lost.
+func TestAGeneratorOfIDsNeedsNoReads(t *testing.T) {
+	for _, forgets := range []bool{false, true} {
+		run, failure, _ := testShelf(t, &shelf{forgets: func(string) bool { return forgets }}, func(o *shelfObject) {
+			o.Next, o.Reads = func(d faultlinetest.Draw) input { return input{"next", d.Key(), 0} }, nil
+			o.Model.Step = func(last, _, out any) (bool, any) { return out.(output).value > last.(int), out.(output).value }
+			o.Do = func(c *shelfClient, _ context.Context, in input) (output, error) {
+				time.Sleep(5 * time.Millisecond)
+				c.mu.Lock()
+				defer c.mu.Unlock()
+				if c.isDown {
+					return output{}, errStopped
+				}
+				c.values[in.key]++
+				return output{c.values[in.key]}, nil
+			}
+		})
+		if (run.Verdict == checker.Invalid) != forgets || (failure == "") == forgets {
+			t.Errorf("forgets %v: got %v\n%s", forgets, run, failure)
+		}
+	}
+}
+
 func TestNoFaultBeginsIfNothingWorks(t *testing.T) {
 	s := &shelf{isDown: true}
 	run, failure, _ := testShelf(t, s, func(*shelfObject) {})

@@ -17,12 +17,18 @@ func (m *GoModel) Groups(ops []porcupine.Operation) (groups [][]porcupine.Operat
 	return groups
 }
 
-// AllowsAtFirst reports whether an operation can have an output in the model's initial state.
-func (m *GoModel) AllowsAtFirst(input, output any) (isLegal bool) {
-	if m.Step == nil {
-		isLegal, _ = m.StepContext(context.Background(), m.Init(), input, output)
-		return isLegal
+// DependsOnState reports whether the model refuses the output of an operation in some state. It tries the initial state,
+// and the one after that operation, in which a generator of IDs must not give the same output again.
+func (m *GoModel) DependsOnState(input, output any) bool {
+	step := m.Step
+	if step == nil {
+		step = func(state, input, output any) (bool, any) {
+			return m.StepContext(context.Background(), state, input, output)
+		}
 	}
-	isLegal, _ = m.Step(m.Init(), input, output)
-	return isLegal
+	isLegal, next := step(m.Init(), input, output)
+	if isLegal {
+		isLegal, _ = step(next, input, output)
+	}
+	return !isLegal
 }

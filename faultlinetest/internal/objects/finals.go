@@ -122,10 +122,10 @@ func (o *Object) readTest(performed []values) func(input any) bool {
 	return func(input any) bool { return telling[identity(input)] }
 }
 
-// showsState reports whether an operation would have had another result if all data had been lost before it.
+// showsState reports whether the result of an operation could show that data were lost before it.
 func (o *Object) showsState(input, output any) (shows bool) {
 	defer func() { _ = recover() }() // the check reports a model that panics
-	return !o.model().AllowsAtFirst(input, output)
+	return o.model().DependsOnState(input, output)
 }
 
 // cover returns one of the reads for each part of the model that has some of the writes, and the other reads. unread
