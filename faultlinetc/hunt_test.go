@@ -11,7 +11,8 @@ func TestAHuntIsRewordedBeforeItIsWrapped(t *testing.T) {
 	const advice = `If it is only slow, raise --opt timeout; omit --nodes. Declare @faultline.recovery, or "recovery" in the other helpers.`
 	const want = `If it is only slow, raise Options["timeout"]. Declare Operations.Recovery.`
 	for _, block := range []render.Block{
-		render.Paragraph(advice), render.Advice{Text: advice},
+		render.Paragraph(advice),
+		render.Advice{Text: advice},
 		render.Table{Rows: [][]render.Cell{{{Notes: render.Cells(advice)}}}},
 	} {
 		for width := 25; width < 60; width++ {

@@ -110,7 +110,7 @@ func TestACallerThatHasGivenUpDoesNotRelyOnRenewals(t *testing.T) {
 	must(t, err)
 	in, send := io.Pipe()
 	go func() {
-		defer send.Close()
+		defer func() { _ = send.Close() }()
 		_, _ = io.WriteString(send, `{"timeout":30}`+"\n"+`{"id":1,"f":"acquire","key":"k","value":{"owner":"a"}}`+"\n")
 		select {
 		case <-began:

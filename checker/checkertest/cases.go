@@ -2,7 +2,7 @@ package checkertest
 
 import (
 	"flag"
-	"os"
+	"os" //nolint:depguard // only tests import this package
 	"path/filepath"
 	"regexp"
 	"strings"

@@ -107,7 +107,8 @@ func TestAnUnknownOutcomeIsNoTwinOfASlowOperation(t *testing.T) {
 		return out == false, state
 	}
 	ops := []porcupine.Operation{
-		{Input: "swap", Output: false, Return: 1000}, {Input: "swap", Output: false, Call: 1, Return: usermodel.Never},
+		{Input: "swap", Output: false, Return: 1000},
+		{Input: "swap", Output: false, Call: 1, Return: usermodel.Never},
 		{Input: "write", Call: 2, Return: 3},
 	}
 	for i := range int64(20) {

@@ -81,7 +81,7 @@ func (s *stepper) newState(value any) state {
 }
 
 // alternatives returns the possible states in a state, or nil if the model has no sets.
-func (p *Problem) alternatives(state any) (all []any) {
+func (p Problem) alternatives(state any) (all []any) {
 	if p.HasSets {
 		all, _ = state.([]any)
 	}

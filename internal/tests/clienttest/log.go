@@ -9,8 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/history"
 )
 
-// log is the interface of clients with append-only logs.
-// LogClient has the methods that Log tests.
+// LogClient is the interface of clients with append-only logs.
 type LogClient interface {
 	Send(ctx context.Context, key string, value int64) (history.Reply, error)
 	Assign(ctx context.Context, keys []string) error
