@@ -17,7 +17,6 @@ import (
 	"github.com/faultline-dev/faultline/clients/zookeeper"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/judge"
-	"github.com/faultline-dev/faultline/internal/tests/replicated"
 	"github.com/faultline-dev/faultline/options"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/workloads"
@@ -99,13 +98,13 @@ func (x exception) fault() string {
 }
 
 // check simulates a run with the exception's cause, and judges it.
-func (x exception) check(t *testing.T, c replicated.Config, level checker.Guarantee) rundir.Results {
+func (x exception) check(t *testing.T, c storeConfig, level checker.Guarantee) rundir.Results {
 	t.Helper()
-	h, seen, err := replicated.Run(c)
+	h, seen, err := simulate(c)
 	if err != nil {
 		t.Fatal(err)
 	}
-	test := rundir.Test{SystemFile: x.file, Workload: c.Workload, Model: c.Workload, Nodes: replicated.Nodes()}
+	test := rundir.Test{SystemFile: x.file, Workload: c.Workload, Model: c.Workload, Nodes: storeNodes()}
 	test.Replication, test.About.Risks = seen, []rundir.Risk{x.Risk}
 	test.Promise = checker.Promise{Checked: level, Documented: x.promise, NotEarly: true}
 	if x.needs(cause.OneNode) {
@@ -119,20 +118,20 @@ func (x exception) check(t *testing.T, c replicated.Config, level checker.Guaran
 }
 
 // damages returns the kinds of damage that the exception's evidence can tell from its own effect.
-func (x exception) damages(c replicated.Config, level checker.Guarantee) []replicated.Damage {
-	kinds := []replicated.Damage{replicated.LongAfter}
+func (x exception) damages(c storeConfig, level checker.Guarantee) []damageKind {
+	kinds := []damageKind{longAfter}
 	// A counter that is only eventually consistent shows a loss in its last read, after the crash that may lose all.
 	if showsTooLate := c.Workload == "counter" && level.Weak() && x.Bound.Within == 0 && !c.Failover; !showsTooLate {
-		kinds = append(kinds, replicated.Before)
+		kinds = append(kinds, beforeCause)
 	}
 	if x.Bound.Local {
-		kinds = append(kinds, replicated.Elsewhere)
+		kinds = append(kinds, elsewhere)
 	}
 	if x.Bound.Within > 0 || c.Failover {
-		kinds = append(kinds, replicated.BeyondIt)
+		kinds = append(kinds, beyondBound)
 	}
 	if x.Bound.Local && c.Failover && c.Fault != "kill" && !level.Weak() {
-		kinds = append(kinds, replicated.OldPrimary)
+		kinds = append(kinds, atOldPrimary)
 	}
 	return kinds
 }
@@ -149,7 +148,7 @@ func TestARollbackCoversNoOtherLoss(t *testing.T) {
 		t.Run(x.name, func(t *testing.T) {
 			t.Parallel()
 			for i, name := range []string{"register", "set", "counter", "cache", "queue"} {
-				c := replicated.Config{Seed: uint64(seed*10 + i), Workload: name, Fault: cmp.Or(x.fault(), "kill")}
+				c := storeConfig{Seed: uint64(seed*10 + i), Workload: name, Fault: cmp.Or(x.fault(), "kill")}
 				c.Failover = x.needs(cause.Failover, cause.UnplannedFailover)
 				if c.Failover && x.Fault == "" && (seed+i)%3 > 0 {
 					c.Fault = "partition"
@@ -162,9 +161,9 @@ func TestARollbackCoversNoOtherLoss(t *testing.T) {
 	}
 }
 
-func (x exception) expect(t *testing.T, c replicated.Config, level checker.Guarantee) {
+func (x exception) expect(t *testing.T, c storeConfig, level checker.Guarantee) {
 	t.Helper()
-	c.Damage = replicated.None
+	c.Damage = undamaged
 	r := x.check(t, c, level)
 	want := map[bool]checker.Verdict{true: checker.Valid, false: checker.Invalid}[level.Until != ""]
 	if hasClass(r, anomaly.Bug) || r.Checks[0].Verdict != want {
@@ -176,7 +175,7 @@ func (x exception) expect(t *testing.T, c replicated.Config, level checker.Guara
 		}
 	}
 	warned := strings.Contains(strings.Join(r.Warnings, " "), "have survived was not checked")
-	if unbounded := !slices.Contains(x.damages(c, level), replicated.BeyondIt); warned != unbounded && !x.Bound.Local {
+	if unbounded := !slices.Contains(x.damages(c, level), beyondBound); warned != unbounded && !x.Bound.Local {
 		t.Errorf("%+v at %v: got the warnings %q", c, level, r.Warnings)
 	}
 }

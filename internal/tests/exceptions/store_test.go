@@ -1,6 +1,4 @@
-// Package replicated is a model of a store with asynchronous replication, for the tests of exceptions. A correct
-// run loses only what its crash or fail-over may lose. A damaged run loses more.
-package replicated
+package exceptions_test
 
 import (
 	"math/rand/v2"
@@ -14,36 +12,37 @@ import (
 	"github.com/faultline-dev/faultline/history/traits"
 )
 
-// A Damage says when and where a store loses writes without a cause that explains it.
-type Damage string
+// A damageKind says when and where a store loses writes without a cause that explains it.
+type damageKind string
 
 // The kinds of damage.
 const (
-	None       Damage = "none"
-	Before     Damage = "before the cause"
-	LongAfter  Damage = "long after the cause"
-	Elsewhere  Damage = "at an uninvolved node"
-	BeyondIt   Damage = "beyond the bound"
-	OldPrimary Damage = "at the old primary, while it is alone"
+	undamaged    damageKind = "none"
+	beforeCause  damageKind = "before the cause"
+	longAfter    damageKind = "long after the cause"
+	elsewhere    damageKind = "at an uninvolved node"
+	beyondBound  damageKind = "beyond the bound"
+	atOldPrimary damageKind = "at the old primary, while it is alone"
 )
 
-// Config describes a run.
-type Config struct {
+// storeConfig describes a run.
+type storeConfig struct {
 	Seed uint64
 	// Workload is register, set, counter, cache or queue.
 	Workload string
 	// Fault hits n1. With Failover, n2 takes over. Otherwise n1 loses its latest writes.
 	Fault    string
 	Failover bool
-	Damage   Damage
+	Damage   damageKind
 }
 
-// Nodes returns the nodes: the primary n1 with the replica n2, and n3 with n4 for other keys.
-func Nodes() []string { return []string{"n1", "n2", "n3", "n4"} }
+// storeNodes returns the nodes: the primary n1 with the replica n2, and n3 with n4 for other keys.
+func storeNodes() []string { return []string{"n1", "n2", "n3", "n4"} }
 
-// A store is a run in progress. Each node has a log of writes, from which it answers.
+// A store is a model of asynchronous replication. Each node has a log of writes, from which it answers. A correct
+// run loses only what its crash or fail-over may lose. A damaged run loses more.
 type store struct {
-	Config
+	storeConfig
 	rng    *rand.Rand
 	now    time.Duration
 	events []history.Event
@@ -53,18 +52,18 @@ type store struct {
 	primaries []string
 }
 
-// Run returns the history of a run, and what the nodes have said about their roles.
-func Run(c Config) (*history.History, *replication.Observed, error) {
-	s := &store{Config: c, logs: map[string][]history.Event{}, keys: map[string]bool{}, primaries: []string{"n1"}}
-	s.rng = rand.New(rand.NewPCG(c.Seed, 0)) //nolint:gosec // it must be repeatable
+// simulate returns the history of a run, and what the nodes have said about their roles.
+func simulate(c storeConfig) (*history.History, *replication.Observed, error) {
+	s := &store{storeConfig: c, logs: map[string][]history.Event{}, keys: map[string]bool{}, primaries: []string{"n1"}}
+	s.rng = rand.New(rand.NewPCG(c.Seed, 0))
 	s.work(3 * time.Second)
-	s.damage(Before, "n1")
+	s.damage(beforeCause, "n1")
 	s.work(8 * time.Second)
 	seen := s.fault()
 	s.work(2 * time.Second)
 	s.now += time.Minute
 	s.work(3 * time.Second)
-	s.damage(LongAfter, s.primaries[0])
+	s.damage(longAfter, s.primaries[0])
 	s.now += 5 * time.Second
 	s.readAll()
 	h, err := history.Of(s.events...)
@@ -80,7 +79,7 @@ func (s *store) fault() *replication.Observed {
 	s.write("n1", "a-lost")
 	safe := s.now - 300*time.Millisecond - time.Duration(s.rng.Int64N(int64(500*time.Millisecond)))
 	kept := before(s.logs["n1"], safe)
-	if s.Damage == BeyondIt {
+	if s.Damage == beyondBound {
 		kept = before(kept, safe-6*time.Second)
 	}
 	seen := &replication.Observed{Promotions: []replication.Promotion{}, Followings: []replication.Following{
@@ -100,8 +99,8 @@ func (s *store) fault() *replication.Observed {
 	}
 	s.logs[winner] = kept
 	s.work(time.Second)
-	s.damage(Elsewhere, "n3")
-	s.damage(OldPrimary, "n1")
+	s.damage(elsewhere, "n3")
+	s.damage(atOldPrimary, "n1")
 	s.work(time.Second)
 	s.record(evidence.Heal, evidence.Gone)
 	s.primaries = []string{winner}
@@ -126,7 +125,7 @@ func (s *store) record(phases ...string) {
 }
 
 // damage lets a node forget a write that it has just acknowledged, if the run is to have this kind of damage.
-func (s *store) damage(kind Damage, node string) {
+func (s *store) damage(kind damageKind, node string) {
 	if s.Damage != kind {
 		return
 	}

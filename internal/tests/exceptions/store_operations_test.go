@@ -1,4 +1,4 @@
-package replicated
+package exceptions_test
 
 import (
 	"fmt"
