@@ -4,9 +4,6 @@ package helpers
 
 import "embed"
 
-// Go's modules omit symbolic links, so the released import path of the helper for Go has a copy.
-//go:generate cp go/faultline/faultline.go ../../examples/client/faultline/faultline.go
-
 //go:embed python/faultline/_client.py java/Faultline.java go/faultline/faultline.go node/faultline.mjs
 var files embed.FS
 

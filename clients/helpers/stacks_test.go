@@ -14,13 +14,14 @@ import (
 	"github.com/faultline-dev/faultline/clients/helpers"
 )
 
-func TestReleasedPathsHaveTheHelpers(t *testing.T) {
+func TestTheExamplesLinkToTheHelpers(t *testing.T) {
 	for language, path := range map[string]string{
-		"python": "faultline.py", "java": "Faultline.java", "node": "faultline.mjs", "go": "faultline/faultline.go",
+		"python": "client/faultline.py", "java": "client/Faultline.java", "node": "client/faultline.mjs",
+		"go": "libraries/go/faultline/faultline.go",
 	} {
-		released, err := os.ReadFile("../../examples/client/" + path)
-		if source, _ := helpers.Source(language); err != nil || !bytes.Equal(released, source) {
-			t.Errorf("%s differs (%v); run go generate ./clients/helpers", path, err)
+		linked, err := os.ReadFile("../../examples/" + path)
+		if source, _ := helpers.Source(language); err != nil || !bytes.Equal(linked, source) {
+			t.Errorf("examples/%s differs from the helper (%v); it must be a symbolic link", path, err)
 		}
 	}
 }

@@ -133,7 +133,7 @@ func assemble(language, program, module string, systems ...string) (Example, err
 	}
 	source, err := files.ReadFile(program)
 	source = bytes.ReplaceAll(source, []byte("../faultline.mjs"), []byte("./faultline.mjs"))
-	const imported = "github.com/faultline-dev/faultline/examples/client/"
+	const imported = "github.com/faultline-dev/faultline/clients/helpers/go/"
 	x.Files[x.Lock] = bytes.ReplaceAll(source, []byte(imported), []byte(module+"/"))
 	return x, err
 }

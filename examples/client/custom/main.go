@@ -8,7 +8,7 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/faultline-dev/faultline/examples/client/faultline"
+	"github.com/faultline-dev/faultline/clients/helpers/go/faultline"
 )
 
 type fields = map[string]any

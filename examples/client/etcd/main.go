@@ -7,7 +7,7 @@ import (
 
 	etcd "go.etcd.io/etcd/client/v3"
 
-	"github.com/faultline-dev/faultline/examples/client/faultline"
+	"github.com/faultline-dev/faultline/clients/helpers/go/faultline"
 )
 
 func main() {

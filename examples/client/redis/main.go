@@ -6,7 +6,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/faultline-dev/faultline/examples/client/faultline"
+	"github.com/faultline-dev/faultline/clients/helpers/go/faultline"
 )
 
 func main() {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/faultline-dev/faultline/examples/client/faultline"
+	"github.com/faultline-dev/faultline/clients/helpers/go/faultline"
 )
 
 func main() {

@@ -1,1 +1,1 @@
-../../../client/faultline/faultline.go
+../../../../clients/helpers/go/faultline/faultline.go
