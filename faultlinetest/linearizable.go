@@ -20,7 +20,7 @@ import (
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
-// A TimeLimit is how long [Linearizable] or [CheckOperations] may search before the test fails as inconclusive, such as
+// A TimeLimit is how long [Linearizable] or [CheckOperations] may search before the test fails without a verdict, such as
 // TimeLimit(5 * time.Minute). The default is one minute. As in Porcupine, 0 means no limit.
 type TimeLimit time.Duration
 
@@ -48,7 +48,7 @@ func CheckOperations(tb testing.TB, model porcupine.Model, operations []porcupin
 func checkRecording(tb testing.TB, recording ownmodel.Recording, unfit error, limits []TimeLimit) {
 	tb.Helper()
 	if unfit != nil {
-		tb.Errorf("inconclusive: %v", unfit)
+		tb.Errorf("no verdict: %v", unfit)
 		return
 	}
 	recording.Faults = testfaults.Of(tb)

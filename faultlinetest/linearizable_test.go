@@ -73,10 +73,10 @@ func TestLinearizable(t *testing.T) {
 		"unknown, late":       {[]step{put, maybe("put"), get(1), get(2)}, "^$"},
 		"unknown, never":      {[]step{put, maybe("add"), get(1)}, "^$"},
 		"unknown, undone":     {[]step{put, maybe("put"), get(2), get(1)}, "^not linearizable"},
-		"unknown output":      {[]step{put, maybe("add"), get(3)}, "^inconclusive.*may have done"},
+		"unknown output":      {[]step{put, maybe("add"), get(3)}, "^no verdict.*may have done"},
 		"refused but visible": {[]step{put, refused, get(2)}, "^not linearizable"},
-		"nothing succeeded":   {[]step{maybe("put")}, "^inconclusive"},
-		"wrong type":          {[]step{{put.in, "text", nil}}, "^inconclusive: the model panics"},
+		"nothing succeeded":   {[]step{maybe("put")}, "^no verdict"},
+		"wrong type":          {[]step{{put.in, "text", nil}}, "^no verdict: the model panics"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			rec := history.NewRecorder()
@@ -163,7 +163,7 @@ func TestAnEmptyOutputThatMeansFailureProvesNothing(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 		got := failureOf(t, func(tb testing.TB) { tb.Helper(); faultlinetest.Linearizable(tb, rec, swaps) })
-		if !strings.HasPrefix(got, "inconclusive") || !strings.Contains(got, "what 1 may have done") {
+		if !strings.HasPrefix(got, "no verdict") || !strings.Contains(got, "what 1 may have done") {
 			t.Errorf("got %s", got)
 		}
 	})
@@ -217,7 +217,7 @@ func TestUnfitOperationsAndModelsAreInconclusive(t *testing.T) {
 		{counters, []porcupine.Operation{{Call: 5}}, "operation 0 has the Return 0, which is before its Call 5"},
 	} {
 		got := failureOf(t, func(tb testing.TB) { tb.Helper(); faultlinetest.CheckOperations(tb, test.model, test.ops) })
-		if !strings.HasPrefix(got, "inconclusive: ") || !strings.Contains(got, test.want) {
+		if !strings.HasPrefix(got, "no verdict: ") || !strings.Contains(got, test.want) {
 			t.Errorf("got %q; want %q", got, test.want)
 		}
 	}
@@ -235,7 +235,7 @@ func TestAModelThatHangsEndsAtTheTimeLimit(t *testing.T) {
 			tb.Helper()
 			faultlinetest.CheckOperations(tb, hanging, []porcupine.Operation{{}})
 		})
-		if !strings.HasPrefix(got, "inconclusive: ") || !strings.Contains(got, checker.TimeLimit) {
+		if !strings.HasPrefix(got, "no verdict: ") || !strings.Contains(got, checker.TimeLimit) {
 			t.Errorf("got %q", got)
 		}
 	})
@@ -264,7 +264,7 @@ func TestAnUndecidedHistorySaysWhereItIsStuckAndWhatHelps(t *testing.T) {
 			tb.Helper()
 			faultlinetest.CheckOperations(tb, slow, ops, faultlinetest.TimeLimit(3*time.Second))
 		})
-		want := `(?s)^inconclusive: .*stuck at 0 → wrong of client 7, after 20 operations and with 20 timeouts open.*fewer clients.*TimeLimit`
+		want := `(?s)^no verdict: .*stuck at 0 → wrong of client 7, after 20 operations and with 20 timeouts open.*fewer clients.*TimeLimit`
 		if took := time.Since(began); !regexp.MustCompile(want).MatchString(got) || took > 4*time.Second {
 			t.Errorf("after %v, got %q", took, got)
 		}

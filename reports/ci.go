@@ -46,7 +46,7 @@ func WriteAnnotations(w io.Writer, r rundir.Results, folder string) error {
 	level := map[checker.Verdict]string{checker.Valid: "notice", checker.Unknown: "warning", checker.Invalid: "error"}[r.Verdict]
 	word := r.Verdict.String()
 	if r.Error != "" {
-		level, word = "error", "not tested"
+		level, word = "error", "error"
 	}
 	if len(r.Anomalies) == 0 || r.Error != "" {
 		body := render.Document{render.Paragraph(Sentence(r)), Limits(r, folder).Beside(Sentence(r))}

@@ -47,7 +47,7 @@ func Headline(r rundir.Results) (first, details string) {
 	case r.Verdict == checker.Valid:
 		first, details = validSentences(r)
 	default:
-		first, details = withReason("Inconclusive for "+title(r), facts.WithoutLogs(r.Why()))
+		first, details = withReason("No verdict for "+title(r), facts.WithoutLogs(r.Why()))
 	}
 	if r.System == "" { // no name begins the sentence, and nothing is known about the system's bugs
 		return upper(first), details

@@ -11,9 +11,9 @@ import (
 func TestAHeadlineIsOneSentenceWithoutALog(t *testing.T) {
 	const withLog = "n1 does not respond; its log ends with:\n  bye"
 	for want, r := range map[string]rundir.Results{
-		"Inconclusive for db: n1 does not respond.": {System: "db", Reason: withLog},
+		"No verdict for db: n1 does not respond.": {System: "db", Reason: withLog},
 		"Could not test db.":                        {System: "db", Error: withLog},
-		"Inconclusive for db.":                      {System: "db", Reason: "It is slow. Wait longer"},
+		"No verdict for db.":                      {System: "db", Reason: "It is slow. Wait longer"},
 	} {
 		if first, details := reports.Headline(r); first != want || strings.Contains(details, "\n") {
 			t.Errorf("got %q and %q, want %q", first, details, want)

@@ -186,7 +186,7 @@ func newPage(s Source) *page {
 	}
 	p.Headline, p.Details = render.JoinUnits(first), render.JoinUnits(details)
 	if r.Error != "" {
-		p.Class, p.Word = "unknown", "not tested"
+		p.Class, p.Word = "unknown", "error"
 	}
 	p.Title = fmt.Sprintf("%s: %s %s, %s", p.Word, subject(r), r.Workload, cmp.Or(strings.Join(r.RequestedFaults(), " + "), "no faults"))
 	if p.Foreign = fromFile(r); p.Foreign {

@@ -49,7 +49,7 @@ func (out *Baseline) Document() render.Document {
 		add(render.Unsure, "not compared: "+sentence)
 	}
 	for _, x := range out.Undecided {
-		add("", "undecided: "+x.String())
+		add("", "no verdict: "+x.String())
 	}
 	for _, test := range out.New {
 		add("", "new: "+test+": the baseline has no run to compare with")

@@ -76,7 +76,7 @@ func (x report) verdict() render.Verdict {
 	r := x.whole.r
 	v := render.Verdict{Word: strings.ToUpper(r.Verdict.String()), Tone: render.Tone(r.Verdict.String())}
 	if r.Error != "" {
-		v.Word, v.Tone = "NOT TESTED", render.Soft
+		v.Word, v.Tone = "ERROR", render.Soft
 	}
 	v.Text, v.Details = Headline(r)
 	return v

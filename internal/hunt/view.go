@@ -139,7 +139,7 @@ func sentence(text string) string {
 func (v view) Word() string {
 	accepted := func(f shownFinding) bool { return f.Status == findings.StatusAccepted }
 	if v.Verdict == checker.Valid && slices.ContainsFunc(v.All, accepted) {
-		return findings.StatusAccepted
+		return "known"
 	}
 	return v.Verdict.String()
 }

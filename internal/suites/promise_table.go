@@ -17,15 +17,11 @@ const (
 	known     = "KNOWN"
 )
 
-// partial is the label of a promise whose cases have passed as far as they were run.
-const partial = "PARTIAL"
-
 const (
 	promisesLegend = "yes: the promise held across this event. " +
 		"yes+: it also held when the node that had received the data became the leader. -: not tested."
 	failedLegend  = " FAIL: a run broke the promise, and this event occurred in that run's story or case."
 	knownLegend   = " KNOWN: a known bug that the suite allows has broken the promise across this event."
-	partialLegend = " PARTIAL: the suite ended before all cases of the promise had run."
 	timesLegend   = " A number says how often the event occurred while the promise was being tested. " +
 		"A bug with a narrow window can survive a few tries."
 )
@@ -40,7 +36,6 @@ type promiseTable struct {
 type promiseRow struct {
 	promise
 	State State
-	Label string
 	// Folder is that of the first run that has broken the promise, or "".
 	Folder string
 	Cells  []promiseCell
@@ -72,9 +67,6 @@ func (m Summary) promiseTable() *promiseTable {
 	if slices.ContainsFunc(t.Rows, func(row promiseRow) bool { return slices.ContainsFunc(row.Cells, promiseCell.Failed) }) {
 		t.Legend += failedLegend
 	}
-	if slices.ContainsFunc(t.Rows, func(row promiseRow) bool { return row.Label == partial }) {
-		t.Legend += partialLegend
-	}
 	if slices.ContainsFunc(m.Cases, func(c CaseSummary) bool { return c.State == Known }) {
 		t.Legend += knownLegend
 	}
@@ -83,13 +75,9 @@ func (m Summary) promiseTable() *promiseTable {
 
 func (m Summary) rowOf(p promise, columns []string) promiseRow {
 	state, ways := m.resultOf(p)
-	row := promiseRow{promise: p, State: state, Label: state.Label()}
+	row := promiseRow{promise: p, State: state}
 	for _, name := range columns {
 		row.Cells = append(row.Cells, cellOf(name, ways))
-	}
-	hasPassed := func(c CaseSummary) bool { return c.State.Allowed() && c.Expect.tests(p) }
-	if state == Skipped && slices.ContainsFunc(m.Cases, hasPassed) {
-		row.Label = partial
 	}
 	mark := func(text string, breaking func(CaseSummary, promise) (Outcome, bool)) {
 		for _, c := range slices.Backward(m.Cases) { // the first case gets the last word
@@ -229,7 +217,7 @@ func (t *promiseTable) document(isShort bool, page func(folder string) string) r
 	}
 	table := render.Table{Head: slices.Concat([]string{"result", "promise"}, t.Ways), Overflows: true, Class: "promises"}
 	for _, row := range t.Rows {
-		cells := []render.Cell{{Text: row.Label, Tone: row.State.Tone(), Badge: true, Link: page(row.Folder)}, {Text: row.Name}}
+		cells := []render.Cell{{Text: row.State.Label(), Tone: row.State.Tone(), Badge: true, Link: page(row.Folder)}, {Text: row.Name}}
 		if !isShort {
 			cells[1] = render.Cell{Text: row.Name + ": " + row.Text, Link: row.Source}
 		}

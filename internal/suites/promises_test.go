@@ -59,7 +59,7 @@ func rowsOf(m Summary) (rows []string) {
 				tested = append(tested, cell.Text)
 			}
 		}
-		rows = append(rows, strings.TrimSpace(row.Label+" "+strings.Join(tested, " ")))
+		rows = append(rows, strings.TrimSpace(row.State.Label()+" "+strings.Join(tested, " ")))
 	}
 	return rows
 }
@@ -127,7 +127,7 @@ func TestRunsThatDidNotTakePlaceHaveNotFailed(t *testing.T) {
 	if got := m.Cases[1].Result(); !strings.Contains(got, "0 of 1 runs passed, 2 not run") {
 		t.Errorf("got %q", got)
 	}
-	if rows := rowsOf(m); rows[1] != "PARTIAL yes" || rows[2] != "NOT RUN" {
+	if rows := rowsOf(m); rows[1] != "NOT RUN yes" || rows[2] != "NOT RUN" {
 		t.Errorf("got the rows %q", rows)
 	}
 }

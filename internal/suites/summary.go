@@ -229,10 +229,11 @@ func (m Summary) warnings() (all render.Statements) {
 	return all
 }
 
-// labelOf returns the label of one run. If the case may pass without this run, another result is only a miss.
+// labelOf returns the label of one run. If the case may pass without this run, another result is no failure,
+// so the label is the run's own verdict.
 func (c Case) labelOf(o Outcome) string {
 	if o.State == Unexpected && c.Need < c.Of {
-		return "MISS"
+		return strings.ToUpper(o.Results.Verdict.String())
 	}
 	return o.shown().Label()
 }

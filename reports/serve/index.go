@@ -42,7 +42,7 @@ func (e *entry) Verdict() string {
 	case e.Err != nil:
 		return broken
 	case e.Results.Error != "":
-		return "not tested"
+		return "error"
 	}
 	return e.Results.Verdict.String()
 }

@@ -20,7 +20,7 @@ type query struct {
 // broken is shown instead of the verdict if the results cannot be read.
 const broken = "broken"
 
-func verdicts() []string { return []string{"valid", "invalid", "unknown", "not tested", broken} }
+func verdicts() []string { return []string{"valid", "invalid", "unknown", "error", broken} }
 
 func (q query) match(e *entry) bool {
 	r := e.Results

@@ -194,7 +194,7 @@ func (s *sweep) printSimulated() {
 
 func (s *sweep) printMissing() {
 	for _, m := range s.Missing() {
-		fmt.Fprintf(s.env.Stdout, "inconclusive: %s\n", m)
+		fmt.Fprintf(s.env.Stdout, "no verdict: %s\n", m)
 	}
 }
 

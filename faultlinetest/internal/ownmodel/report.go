@@ -57,7 +57,7 @@ func (c Checked) Explain(ctx context.Context, title string) (e Explanation, _ er
 	}
 	e.Source = reports.Source{Results: r, History: x.History}
 	if found.Verdict != checker.Invalid {
-		e.Lines = []string{"inconclusive: " + found.Reason}
+		e.Lines = []string{"no verdict: " + found.Reason}
 		return e, nil
 	}
 	detail, _ := found.Detail.(usermodel.Detail)

@@ -58,7 +58,7 @@ func (r Recurrence) Counts() string {
 		text += fmt.Sprintf(", %d with another anomaly", r.Unlike)
 	}
 	if r.Unknown > 0 {
-		text += fmt.Sprintf(", %d inconclusive", r.Unknown)
+		text += fmt.Sprintf(", %d without a verdict", r.Unknown)
 	}
 	return text
 }

@@ -26,7 +26,7 @@ const maxGroups = 50
 func (g Group) String() string {
 	name := strings.Join(g.Anomalies, " + ")
 	if name == "" {
-		name = "not tested: " + g.Soonest[0].Problem
+		name = "error: " + g.Soonest[0].Problem
 	}
 	if g.Workload != "" {
 		name += " (" + g.Workload + ")"

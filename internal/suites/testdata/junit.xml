@@ -16,7 +16,7 @@
       <system-out>FAIL seed 7105155505416713 invalid runs/x&#xA;</system-out>
     </testcase>
     <testcase name="undecided" classname="faultline.outcomes" time="1.000">
-      <error message="Inconclusive for raft: nothing succeeded." type="unknown">Inconclusive for raft: nothing succeeded.&#xA;Next step: This run proves nothing.&#xA;Repeat: faultline run --bug unknown --seed 2634813338487361&#xA;Report: runs/x/index.html&#xA;</error>
+      <error message="No verdict for raft: nothing succeeded." type="unknown">No verdict for raft: nothing succeeded.&#xA;Next step: This run proves nothing.&#xA;Repeat: faultline run --bug unknown --seed 2634813338487361&#xA;Report: runs/x/index.html&#xA;</error>
       <system-out>UNKNOWN seed 2634813338487361 unknown runs/x&#xA;</system-out>
     </testcase>
     <testcase name="broken" classname="faultline.outcomes" time="1.000">
@@ -24,7 +24,7 @@
       <system-out>ERROR seed 6243625999161425 unknown &#xA;</system-out>
     </testcase>
     <testcase name="busy" classname="faultline.outcomes" time="2.000">
-      <system-out>seed 261909024249825 repeated after unknown: Inconclusive for raft: too few reads succeeded. runs/w&#xA;PASS seed 261909024249825 valid runs/x&#xA;</system-out>
+      <system-out>seed 261909024249825 repeated after unknown: No verdict for raft: too few reads succeeded. runs/w&#xA;PASS seed 261909024249825 valid runs/x&#xA;</system-out>
     </testcase>
   </testsuite>
 </testsuites>
