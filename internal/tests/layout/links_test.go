@@ -77,6 +77,21 @@ func TestReadmeIsShort(t *testing.T) {
 	}
 }
 
+// The README's commands run these files, so a reader who copies a suite from the README must get the same one.
+func TestReadmeShowsWholeSuiteFiles(t *testing.T) {
+	t.Chdir("../../..")
+	readme, err := os.ReadFile("README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range []string{"examples/suite.yaml", "examples/compare.yaml"} {
+		suite, err := os.ReadFile(path)
+		if err != nil || !strings.Contains(string(readme), "```yaml\n"+string(suite)+"```") {
+			t.Errorf("README.md does not show %s as it is (%v)", path, err)
+		}
+	}
+}
+
 func TestIndexListsAllPages(t *testing.T) {
 	t.Chdir("../../../docs")
 	index, err := os.ReadFile("README.md")

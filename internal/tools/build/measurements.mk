@@ -1,7 +1,7 @@
 # The targets that measure speed, or write the pages in docs/scores. They need an idle machine. The Makefile includes this file.
 
 .PHONY: answer-speed bench-full bench bench-api budget pages sim-speed start-speed crash-speed rounds-speed
-.PHONY: bugs mistakes bugs-local libraries sensitivity known-results models locks caches track-record track-record-runs
+.PHONY: bugs mistakes bugs-local libraries sensitivity known-results models picture locks caches track-record track-record-runs
 
 # $(call bench,PATTERN,PACKAGES) runs benchmarks, and prints one table of their figures. Each one repeats its own rounds.
 bench = FAULTLINE_BIN=$(CURDIR)/bin/faultline $(STATIC) $(GO) run ./internal/tools/benchtable -log bin/bench.log -- \
@@ -105,6 +105,9 @@ models: build ## on an idle machine, run the suite models (15 minutes), and writ
 	cp bin/models/models.md docs/scores/models.md
 	$(name_processor) docs/scores/models.md
 	$(MAKE) docs
+
+picture: build ## write docs/report.png, the README's picture of a simulated run; needs Chromium
+	internal/tools/build/picture.sh bin/faultline docs/report.png
 
 locks caches: build ## on an idle machine, run the suite of this name (12 minutes), and write its page in docs/scores
 	rm -rf bin/$@ && mkdir -p bin/$@
