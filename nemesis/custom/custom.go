@@ -1,5 +1,5 @@
 // Package custom provides the faults that a YAML file declares. The file contains the commands that
-// start, revert and probe each fault. docs/running-cluster.md describes the file.
+// start, revert and probe each fault. docs/reference/faults.md describes the file.
 package custom
 
 import (

@@ -1,4 +1,4 @@
-// Package tables_test keeps the tables in the README and the guides equal to the figures that suites have stored in
+// Package tables_test keeps the tables in the guides equal to the figures that suites have stored in
 // docs/scores. `make docs` rewrites them.
 //
 // A page asks for a table with a comment, and the table lasts until the comment "end of table":
@@ -114,7 +114,7 @@ func generate(t *testing.T, page, request string) string {
 
 func TestPagesHaveTheStoredFigures(t *testing.T) {
 	block := regexp.MustCompile(`(?s)<!-- table: ([^\n]+) -->\n.*?<!-- end of table -->`)
-	for name, tables := range map[string]int{"README.md": 2, "docs/comparing-locks-and-caches.md": 3} {
+	for name, tables := range map[string]int{"docs/comparing-locks-and-caches.md": 1} {
 		page := filepath.Join(root, name)
 		text := read(t, page)
 		if found := len(block.FindAllString(text, -1)); found != tables {
