@@ -18,7 +18,7 @@ const debian = "3.4.23"
 func image() clients.Image {
 	return clients.Image{
 		Name: "etcd", Files: files, Module: module,
-		Versions: []string{"3.6.18", "3.7.5", "3.6.16", "3.7.3", "3.6.0", "3.5.35", "3.5.9", "3.5.2", "3.5.0", debian, "3.4.3"},
+		Versions: []string{"3.7.5", "3.7.3", "3.6.18", "3.6.16", "3.6.0", "3.5.35", "3.5.9", "3.5.2", "3.5.0", debian, "3.4.3"},
 		Binary:   &clients.Binary{Name: "etcd", Example: "bin/etcd", Banner: "^etcd Version"},
 		Links:    map[string]string{"usr/local/bin/etcd": "/usr/bin/etcd"},
 	}

@@ -6,6 +6,7 @@ import (
 	"regexp"
 
 	"github.com/faultline-dev/faultline/clients"
+	"github.com/faultline-dev/faultline/internal/base/release"
 )
 
 //go:embed image
@@ -17,7 +18,8 @@ const debianVersion = "3.8.0"
 // image returns the image with ZooKeeper and a Java runtime.
 func image() clients.Image {
 	return clients.Image{
-		Name: "zookeeper", Versions: []string{"3.9.6", debianVersion, "3.5.10"}, Files: files, Maven: artifacts,
+		Name: "zookeeper", Versions: []string{"3.10.0", "3.9.6", "3.9.3", "3.9.1", debianVersion, "3.5.10"},
+		Files: files, Maven: artifacts,
 		Copy: map[string]string{"start": "usr/local/bin/faultline-zookeeper"},
 		Binary: &clients.Binary{
 			Name: "zookeeper", Example: "zookeeper-server/target/zookeeper-VERSION.jar",
@@ -36,8 +38,12 @@ func artifacts(version string) ([]string, error) {
 	if !regexp.MustCompile(`^3\.(5\.([5-9]|\d\d)|([6-9]|\d\d)\.\d+)$`).MatchString(version) {
 		return nil, errors.New("expected 3.5.5 (the first stable release of 3.5) or newer")
 	}
-	return []string{
+	all := []string{
 		"org.apache.zookeeper:zookeeper:" + version, "io.dropwizard.metrics:metrics-core:4.1.12.1", "org.xerial.snappy:snappy-java:1.1.10.5",
 		"org.slf4j:slf4j-api:2.0.13", "ch.qos.logback:logback-core:1.3.15", "ch.qos.logback:logback-classic:1.3.15",
-	}, nil
+	}
+	if !release.Before(version, "3.10") { // Maven then leaves out Netty, which the distribution has, and which a zoo.cfg can select
+		all = append(all, "io.netty:netty-handler:4.1.138.Final", "io.netty:netty-transport-classes-epoll:4.1.138.Final")
+	}
+	return all, nil
 }

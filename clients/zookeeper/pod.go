@@ -26,7 +26,8 @@ func settings(o options.Values, nodes int) []string {
 func changes(o options.Values, nodes int) []clients.Setting {
 	all := tunings().Defaults(changed.Defaults{
 		"tickTime": "3000, or 2000 in the sample configuration", "initLimit": "10", "syncLimit": "5", "4lw.commands.whitelist": "srvr",
-		"admin.enableServer": "true", "quorumListenOnAllIPs": "false", "maxClientCnxns": "60", "standaloneEnabled": "true", "reconfigEnabled": "false",
+		"admin.enableServer": "true before 3.10, and false since", "quorumListenOnAllIPs": "false", "maxClientCnxns": "60",
+		"standaloneEnabled": "true", "reconfigEnabled": "false",
 	}).In("=", settings(o, nodes)...)
 	if ttlCheck(o) != "" {
 		all = append(all, clients.Setting{Name: ttlCheckProperty, Value: ttlCheck(o), Default: "60000"})

@@ -14,7 +14,7 @@ containers:
     - git clone --depth 1 "$FAULTLINE_URL" /tmp/faultline
     - make -C /tmp/faultline install PREFIX=/usr/local
     - faultline doctor
-    - faultline suite zookeeper --version 3.9.6 --shrink 5m --junit junit.xml
+    - faultline suite zookeeper --version 3.10.0 --shrink 5m --junit junit.xml
   artifacts:
     when: always
     paths: [runs/]

@@ -17,7 +17,7 @@ jobs:
     steps:
       - uses: OWNER/faultline@main
         with:
-          # To test the release that you run, add --version or --image: suite zookeeper --version 3.9.6
+          # To test the release that you run, add --version or --image: suite zookeeper --version 3.10.0
           args: suite ${{ matrix.suite }}
   hunt:
     if: github.event_name == 'schedule'

@@ -4,7 +4,7 @@ description: A lock and a cache, repaired step by step
 defaults: {on: docker, concurrency: 3, rate: 50, retries-unknown: 2}
 
 x-shared:
-  - &lock {system: zookeeper, version: 3.9.6, workload: lock, keys: 1}
+  - &lock {system: zookeeper, version: 3.10.0, workload: lock, keys: 1}
   - &cache {system: redis, version: 8.8.0, workload: cache, keys: 3, plan: failover.yaml}
 
 runs:

@@ -136,7 +136,7 @@ x-default-timers:
 
 x-caches:
   - &etcd {system: etcd, opts: {heartbeat: 100ms, election: 1s}} # its defaults
-  - &zookeeper {system: zookeeper, version: 3.9.6}
+  - &zookeeper {system: zookeeper, version: 3.10.0}
   - &sentinel {system: redis, version: 8.8.0, opts: {mode: sentinel, follow: 500ms}}
   - &replicas {system: redis, version: 8.8.0, opts: {mode: replicated, reads: replica}}
   - &raft {system: raft}

@@ -12,31 +12,31 @@ defaults:
 runs:
   - name: etcd, watches
     system: etcd
-    version: 3.7.3
+    version: 3.7.5
     workload: watch
     nemesis: [admin:compact, partition, kill, pause]
   - name: etcd, leases
     system: etcd
-    version: 3.7.3
+    version: 3.7.5
     workload: session
     time: 24s
     nemesis: [partition, kill, pause:clients]
   - name: etcd, elections
     system: etcd
-    version: 3.7.3
+    version: 3.7.5
     workload: election
     time: 24s
     nemesis: [partition, kill, pause:clients]
     opts: {campaign: checked}
   - name: ZooKeeper, watches
     system: zookeeper
-    version: 3.9.6
+    version: 3.10.0
     workload: watch
     time: 20s
     nemesis: [partition, kill, pause]
   - name: ZooKeeper,
     system: zookeeper
-    version: 3.9.6
+    version: 3.10.0
     time: 24s
     nemesis: [partition, kill, pause:clients]
     matrix:

@@ -151,10 +151,10 @@ x-situations:
       {fault: kill, targets: [n1], when: {holder: true}, for: 40s}]}
 
 x-locks:
-  - &zk-sequential {system: zookeeper, version: 3.9.6, opts: {recipe: sequential}}
-  - &zk-fenced {system: zookeeper, version: 3.9.6, opts: {recipe: sequential, data: fenced}}
-  - &zk-ephemeral {system: zookeeper, version: 3.9.6, opts: {recipe: ephemeral}}
-  - &zk-naive {system: zookeeper, version: 3.9.6, opts: {recipe: naive}}
+  - &zk-sequential {system: zookeeper, version: 3.10.0, opts: {recipe: sequential}}
+  - &zk-fenced {system: zookeeper, version: 3.10.0, opts: {recipe: sequential, data: fenced}}
+  - &zk-ephemeral {system: zookeeper, version: 3.10.0, opts: {recipe: ephemeral}}
+  - &zk-naive {system: zookeeper, version: 3.10.0, opts: {recipe: naive}}
   - &etcd-mutex {system: etcd, opts: {recipe: mutex, heartbeat: 100ms, election: 1s}} # its default timers
   - &etcd-guarded {system: etcd, opts: {recipe: guarded, data: fenced, heartbeat: 100ms, election: 1s}}
   - &redis-single {system: redis, version: 8.8.0, nodes: 1, opts: {mode: single}}

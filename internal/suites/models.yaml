@@ -11,11 +11,11 @@ runs:
     opts: {reads: serializable}
   - name: ZooKeeper, sync reads
     system: zookeeper
-    version: 3.9.6
+    version: 3.10.0
     opts: {reads: sync} # each read follows a sync
   - name: ZooKeeper, local reads
     system: zookeeper
-    version: 3.9.6
+    version: 3.10.0
     opts: {reads: local}
   - name: Redis Sentinel
     system: redis

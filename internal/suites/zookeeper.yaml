@@ -43,7 +43,7 @@ promises:
 
 defaults:
   system: zookeeper
-  version: 3.9.6
+  version: 3.10.0
   on: docker
   rate: 200
   retries-unknown: 1 # on a busy machine, too few operations may succeed

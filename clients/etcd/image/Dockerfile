@@ -2,7 +2,7 @@
 # machine where there is one; this is for machines without, and for readers.
 FROM golang:1.26-bookworm AS build
 ARG MODULE=go.etcd.io/etcd/server/v3
-ARG QUERY=v3.6.18
+ARG QUERY=v3.7.5
 ARG GOVERSION=1.26.0
 ENV CGO_ENABLED=0 GOTOOLCHAIN=auto GOFLAGS=-mod=mod
 WORKDIR /src

@@ -145,7 +145,7 @@ func TestRoundsTellAStalledMajorityFromASlowOne(t *testing.T) {
 // So the leader changes only if the connections are reset.
 func TestIntegrationRoundsResetAndInterrupt(t *testing.T) {
 	dockertest.Need(t)
-	test := faultline.Test{System: "zookeeper", Version: "3.9.6", Workload: "set"}.WithSeed(0)
+	test := faultline.Test{System: "zookeeper", Workload: "set"}.WithSeed(0)
 	test.Options = map[string]string{"sync-limit": "1000", "level": "promised"}
 	test.Plan = planFile(t, `rounds:
   - {away: [leader], writes: 3}
