@@ -18,7 +18,7 @@ const (
 // Strategy is a way to search.
 type Strategy = strategy
 
-// Beginning returns a problem whose main search has a strategy, and turns of some work. 0 means the usual turns.
+// Beginning returns a problem whose main search has a strategy, and whose time slices have this much work. 0 means the usual amount.
 func (p Problem) Beginning(s Strategy, turn int) Problem {
 	p.strategy, p.turn = s, turn
 	return p

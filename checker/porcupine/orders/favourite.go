@@ -1,10 +1,10 @@
 package orders
 
-// In each round of a race, the search with the best prospects gets a long turn, and each other search gets a short one.
+// In each round of a race, the search with the best prospects gets a long time slice, and each other search a short one.
 // The prospects are only a guess, so no search is ever left out.
 
 const (
-	// favouriteTurns is how many short turns make a long one. With five searches, the favourite gets 60 % of the work, and
+	// favouriteTurns is how many short time slices make a long one. With five searches, the favourite gets 60 % of the work, and
 	// each other search gets 10 %.
 	favouriteTurns = 6
 	// A dive that has overcome a stall will probably overcome another one that is up to stallGrowth times as long.
@@ -48,7 +48,7 @@ func (r *race) favourite() *runner {
 	return leader
 }
 
-// rival returns the rival with a strategy, or nil if it has not begun or has ended.
+// rival returns the secondary search with this strategy, or nil if that search has not begun or has ended.
 func (r *race) rival(s strategy) *runner {
 	for _, rival := range r.rivals {
 		if rival.strategy == s {
@@ -67,7 +67,7 @@ func (r *runner) canRefute(level int32) bool {
 	return levelsLeft*r.stall < hopelessWork
 }
 
-// grant gives a search the work for its next turn.
+// grant gives a search the work for its next time slice.
 func (r *runner) grant(favourite *runner) {
 	work := r.race.turn / 2
 	if r == favourite {

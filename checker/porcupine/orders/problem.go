@@ -37,7 +37,7 @@ type Problem struct {
 
 	// horizon replaces the result of horizonOf, so that tests reach all parts of the search with a few calls.
 	horizon int
-	// strategy is that of the main search. If isAlone is set, no other search takes turns with it.
+	// strategy is that of the main search. If isAlone is set, no secondary search runs beside it.
 	strategy strategy
 	isAlone  bool
 	turn     int // replaces turnWork in tests

@@ -240,7 +240,7 @@ func (m machine) until(now time.Duration) (calls []orders.Call) {
 }
 
 // agreeWithPorcupine checks each history twice: as users do, and with another search first. The cheaper proof is first
-// for half of the histories. Short turns let the searches interrupt each other even in a small history.
+// for half of the histories. Short time slices let the searches interrupt each other even in a small history.
 func agreeWithPorcupine(t *testing.T, histories uint64) {
 	t.Helper()
 	counts := map[checker.Verdict]uint64{}

@@ -7,9 +7,9 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 )
 
-// No way to search is the best for all histories. So when the main search stalls, rivals take turns with it, and the first
-// verdict counts. Only one search runs at a time, so the model is never called concurrently. Turns are measured in work
-// instead of time, so that the verdict does not depend on how the machine schedules them.
+// No way to search is the best for all histories. So when the main search stalls, secondary searches alternate with it, and
+// the first verdict counts. Only one search runs at a time, so the model is never called concurrently. A time slice is
+// measured in work instead of seconds, so that the verdict does not depend on how the machine schedules the searches.
 
 // A strategy is a way to search.
 type strategy uint8
@@ -22,7 +22,7 @@ const (
 	askingPorcupine                 // makes sure that we accept whatever Porcupine accepts
 )
 
-// These amounts of work are roughly in proportion to their times with a simple model. A usual turn takes under a millisecond.
+// These amounts of work are roughly in proportion to their times with a simple model. A usual time slice takes under a millisecond.
 const lookupWork, equalWork, stepWork, turnWork = 1, 8, 16, 1 << 15
 
 var errNoVerdict = errors.New("this search has ended without a verdict")
@@ -35,7 +35,7 @@ type race struct {
 	// bytes limits the memory of all runners together.
 	bytes int64
 	main  runner
-	// rivals is nil until the main search has stalled. A rival sends to `paused` when its turn ends.
+	// rivals has the secondary searches, and is nil until the main search has stalled. Each sends to `paused` when its time slice ends.
 	rivals []*runner
 	paused chan struct{}
 	// winner is the first result with a verdict. Of the other results, longest has the longest real order.
@@ -49,7 +49,7 @@ type runner struct {
 
 	race     *race
 	strategy strategy
-	// credit is the work that the search may do before its turn ends, and bytes is its memory.
+	// credit is the work that the search may do before its time slice ends, and bytes is its memory.
 	credit   int
 	bytes    int64
 	level    int32
@@ -57,7 +57,7 @@ type runner struct {
 	hasEnded bool
 }
 
-// run returns when all searches have ended. The rivals go on if the main search has reached a limit.
+// run returns when all searches have ended. The secondary searches go on if the main search has reached a limit.
 func (r *race) run() {
 	defer func() {
 		for r.isOver = true; len(r.rivals) > 0; {
@@ -70,7 +70,7 @@ func (r *race) run() {
 	}
 }
 
-// round gives each rival a turn, and grants the main search its next one.
+// round gives each secondary search a time slice, and grants the main search its next slice.
 func (r *race) round() {
 	if r.rivals == nil {
 		r.rivals, r.paused = []*runner{}, make(chan struct{})
@@ -88,7 +88,7 @@ func (r *race) round() {
 	r.rivals = slices.DeleteFunc(r.rivals, func(rival *runner) bool { return rival.hasEnded })
 }
 
-// admit starts some rivals. A rival gives up if the model panics, since merged orders can reach unexpected states.
+// admit starts secondary searches. Such a search gives up if the model panics, since merged orders can reach unexpected states.
 func (r *race) admit(strategies ...strategy) {
 	for i := 0; i < len(strategies) && !r.isAlone && r.rivals != nil; i++ {
 		rival := &runner{race: r, strategy: strategies[i], resume: make(chan struct{})}
@@ -119,7 +119,7 @@ func (r *runner) compete() {
 	}
 }
 
-// proceed lets the other searches run if the turn is used up. It returns an error if the search must end.
+// proceed lets the other searches run if the time slice is used up. It returns an error if the search must end.
 func (r *runner) proceed() error {
 	race := r.race
 	for r.credit < 0 && !race.isOver && race.stop() == nil {
@@ -136,7 +136,7 @@ func (r *runner) proceed() error {
 	return race.stop()
 }
 
-// advanced notes that the search has reached a new level. It earns work with that, so it keeps its turn while it makes
+// advanced notes that the search has reached a new level. It earns work with that, so it goes on running while it makes
 // good progress. It can save only about as much as another search would need to catch up.
 func (r *runner) advanced(level int32, slots int) {
 	const stepsPerSlot, savedStepsPerLevel = 16, 4

@@ -10,7 +10,7 @@ import (
 )
 
 // A search builds orders from the front, and visits each pair of a set of calls and a state once (Wing & Gong 1993,
-// Lowe 2017). It takes turns between two ways to choose the next visit:
+// Lowe 2017). It alternates between two ways to choose the next visit:
 //
 //   - A dive always continues the longest order. It needs about two steps for each call of a correct history. It
 //     forgets the levels far behind it, so its memory does not grow with the history.

@@ -63,7 +63,7 @@ func (s *programSearch) tryLoss(ctx context.Context, c faultCase) error {
 	}
 	for range lossTries {
 		loss[0].result = search.Result{}
-		// A rival may still wait for the lock of an earlier try.
+		// Another client may still wait for the lock of an earlier try.
 		if err := errors.Join(s.replacePrograms(), s.tryTogether(ctx, loss)); err != nil {
 			return err
 		}

@@ -2,7 +2,7 @@
 // and then plays them again with each fault at each request. It knows no command and no bug: the checkers and
 // package classify decide.
 //
-// Package network/gateway relays the connections, wire names their requests, and intercept stops those that a trigger
+// Package gateway relays the connections, wire names their requests, and intercept stops those that a trigger
 // names. Package scenariorun performs each scenario as an ordinary run, and culprit names the request that did the damage.
 package requests
 

@@ -1,6 +1,6 @@
-// Package schedules is the search that tests a program's own operations. It lets package explore enumerate the
+// Package schedules is the search that tests a program's own operations. It lets package interleave enumerate the
 // schedules of each scenario, one bound after the other, and package operations play them. Package gate holds each
-// request until the schedule decides on it, and checkers/serial learns the model from serial runs.
+// request until the schedule decides on it, and checker/serial learns the model from serial runs.
 package schedules
 
 import (

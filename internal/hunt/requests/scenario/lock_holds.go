@@ -14,7 +14,7 @@ import (
 const (
 	// RestartLease outlasts a restart of several containers on a busy machine. The scenario does not wait for its end.
 	RestartLease = time.Minute
-	// answerMost is how long the rivals may take to ask for the lock after a restart. Then they count as blocked.
+	// answerMost is how long the other clients may take to ask for the lock after a restart. Then they count as blocked.
 	answerMost = 5 * time.Second
 
 	latencyDoc = "A keeps its lock for 35 s over a slow network"
@@ -40,7 +40,7 @@ func (l *lockPlay) keep(ctx context.Context, done func() bool) {
 	})
 }
 
-// holdAcrossRestart lets the rivals ask for A's lock as soon as they have got another lock from the restarted servers.
+// holdAcrossRestart lets the other clients ask for A's lock as soon as they have got another lock from the restarted servers.
 // It does not wait for the lock to become free afterwards, which would take a long lease if A's release fails.
 func (l *lockPlay) holdAcrossRestart(ctx context.Context) error {
 	if !l.a.acquire(ctx, Key, nil) {

@@ -1,7 +1,7 @@
 // Package scenario says what a few clients do on one key. A run plays a scenario instead of random operations.
 //
-// A scenario of a cache, a counter or a register lists the operations of two clients, and package explore interleaves
-// their requests. A lock depends on real time, so its scenarios are scripts: faults are injected into the requests of
+// A scenario of a cache, a counter or a register lists the operations of two clients, and package interleave lists
+// the orders of their requests. A lock depends on real time, so its scenarios are scripts: faults are injected into the requests of
 // client A, and the other clients act while a fault has stopped A.
 package scenario
 
