@@ -29,7 +29,7 @@ func TestCatalogue(t *testing.T) {
 	t.Setenv("DOCKER_HOST", "unix:///nowhere/docker.sock") // the capabilities of an engine can differ
 	lab := all.Lab()
 	var page strings.Builder
-	row := func(cells ...string) { fmt.Fprintf(&page, "| %s |\n", strings.Join(cells, " | ")) }
+	row := func(cells ...string) { fmt.Fprintf(&page, "|%s|\n", strings.Join(cells, " |")) }
 	table := func(title string, columns ...string) {
 		fmt.Fprintf(&page, "\n## %s\n\n", title)
 		row(columns...)
@@ -44,7 +44,7 @@ func TestCatalogue(t *testing.T) {
 	for _, s := range lab.Systems {
 		row(s.Name, strings.Join(s.Versions.Known, ", "), workloadsOf(s, cells), yes[s.Leader.Find != nil], yes[s.Admin.Members != nil], failoverOf(s))
 	}
-	table("Where faults are possible", "fault", onLocal, onDocker, onSim)
+	table("Where faults are possible", "faults", onLocal, onDocker, onSim)
 	l, err := localCluster(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -53,8 +53,17 @@ func TestCatalogue(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	var answers [][3]string
+	faults := map[[3]string][]string{} // those with the same answers share a row
 	for _, a := range Abilities(lab.Faults, map[string]cluster.Cluster{onSim: sim.New(sim.Draw(1)), onLocal: l, onDocker: d}, nil) {
-		row(a.Fault, yes[a.Environments[onLocal] == ""], yes[a.Environments[onDocker] == ""], yes[a.Environments[onSim] == ""])
+		where := [3]string{yes[a.Environments[onLocal] == ""], yes[a.Environments[onDocker] == ""], yes[a.Environments[onSim] == ""]}
+		if faults[where] == nil {
+			answers = append(answers, where)
+		}
+		faults[where] = append(faults[where], a.Fault)
+	}
+	for _, where := range answers {
+		row(strings.Join(faults[where], ", "), where[0], where[1], where[2])
 	}
 
 	page.WriteString("\n`--on kubernetes` has [the faults of containers](../kubernetes.md#rights-that-faults-need). Nodes that are already running have " +
