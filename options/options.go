@@ -37,6 +37,8 @@ type Option struct {
 	// limit.
 	Min string `json:"min,omitempty"`
 	Max string `json:"max,omitempty"`
+	// Advanced is set if the option is mainly for hunts and the bundled suites. Lists show it apart, after the others.
+	Advanced bool `json:"advanced,omitempty"`
 
 	// Vary lists the values from which simulated runs, and others with vary=true, choose at random (see
 	// Random). If Vary is empty, the default is used.

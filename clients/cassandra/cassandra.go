@@ -88,17 +88,17 @@ func clientOptions() []options.Option {
 			Mode: true, Only: []string{"register"}, Finds: map[string]string{modeMixed: "any", modeQuorum: "any", modeOne: "any"},
 		},
 		{
-			Name: "timestamps", Kind: options.String, Default: "client", Values: []string{"client", "server"},
+			Name: "timestamps", Kind: options.String, Advanced: true, Default: "client", Values: []string{"client", "server"},
 			Doc:   "whose clock orders plain writes",
 			Fixed: "the clocks of two coordinators may order writes wrongly that follow each other closely",
 		},
 		{
-			Name: "logged", Kind: options.Bool, Default: "true", Only: []string{"batch"},
+			Name: "logged", Kind: options.Bool, Advanced: true, Default: "true", Only: []string{"batch"},
 			Doc:   "whether batches are logged; unlogged batches are not atomic",
 			Fixed: "unlogged batches promise nothing",
 		},
 		{
-			Name: "retries", Kind: options.Int, Default: "0", Min: "0", Max: "10", Only: []string{"counter"},
+			Name: "retries", Kind: options.Int, Advanced: true, Default: "0", Min: "0", Max: "10", Only: []string{"counter"},
 			Doc:   "number of retries after a WriteTimeout (5 s); a retried increment may count twice",
 			Fixed: "a counter with retries promises nothing",
 		},
@@ -114,19 +114,19 @@ func serverOptions() []options.Option {
 			Describes: true,
 		},
 		{
-			Name: "sync-period", Kind: options.Duration, Default: "10s", Min: "1ms", Max: "1h",
+			Name: "sync-period", Kind: options.Duration, Advanced: true, Default: "10s", Min: "1ms", Max: "1h",
 			Doc:       "commitlog_sync_period, for sync=periodic",
 			Hunt:      []string{"100ms", "10s"},
 			Describes: true,
 		},
 		{
-			Name: "compression", Kind: options.Bool, Default: "false",
+			Name: "compression", Kind: options.Bool, Advanced: true, Default: "false",
 			Doc:       "whether the commit log is compressed with LZ4; a node then keeps writes in its own memory until it syncs",
 			Hunt:      []string{"true"},
 			Describes: true,
 		},
 		{
-			Name: "gc-grace", Kind: options.Duration, Default: "240h", Min: "1s", Max: "8760h",
+			Name: "gc-grace", Kind: options.Duration, Advanced: true, Default: "240h", Min: "1s", Max: "8760h",
 			Doc:   "gc_grace_seconds: how long tables keep tombstones",
 			Fixed: "deleted data may return if a fault outlasts the grace period",
 		},

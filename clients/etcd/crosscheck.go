@@ -18,7 +18,7 @@ const lookAhead = 16
 
 func crossCheckOption() options.Option {
 	return options.Option{
-		Name: "check-replies", Kind: options.Bool, Default: "false",
+		Name: "check-replies", Kind: options.Bool, Advanced: true, Default: "false",
 		Doc:   "whether a read in a transaction also compares its key, and reads it twice; all three must see the same revision (see form)",
 		Fixed: "the workload api compares the replies of many more requests",
 	}

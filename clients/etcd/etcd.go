@@ -69,7 +69,7 @@ func System() clients.System {
 			recipeOption(), offer().Form(), offer().Size(),
 			campaignOption(), crossCheckOption(), besideOption(), bulk.Option(),
 			{
-				Name: "strict-reconfig", Kind: options.Bool, Default: "false",
+				Name: "strict-reconfig", Kind: options.Bool, Advanced: true, Default: "false",
 				Doc:       "etcd's --strict-reconfig-check: change the membership only if all members were connected for the last 5 s",
 				Fixed:     "with true, etcd would refuse most changes of members in a short run",
 				Describes: true,

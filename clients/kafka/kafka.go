@@ -102,17 +102,17 @@ func settings() []options.Option {
 		transactions,
 		sasl,
 		{
-			Name: "retry", Kind: options.Duration, Default: "0s", Min: "0s",
+			Name: "retry", Kind: options.Duration, Advanced: true, Default: "0s", Min: "0s",
 			Doc:  "timeout after which a request is retried on a new connection, as Kafka's own clients do; 0 disables retries",
 			Hunt: []string{"200ms", "500ms"},
 		},
 		{
-			Name: "think", Kind: options.Duration, Default: "0s", Min: "0s",
+			Name: "think", Kind: options.Duration, Advanced: true, Default: "0s", Min: "0s",
 			Doc:  "how long a transaction waits after each send",
 			Hunt: []string{"1ms", "20ms"},
 		},
 		{
-			Name: "abort-every", Kind: options.Int, Default: "10", Min: "0",
+			Name: "abort-every", Kind: options.Int, Advanced: true, Default: "10", Min: "0",
 			Doc:  "abort every Nth transaction on purpose; 0 for none",
 			Hunt: []string{"2", "20"},
 		},
@@ -137,7 +137,7 @@ func settings() []options.Option {
 			Promises: []string{"true", "false"},
 		},
 		{
-			Name: "session", Kind: options.Duration, Default: "2s", Min: "2s", Max: "60s",
+			Name: "session", Kind: options.Duration, Advanced: true, Default: "2s", Min: "2s", Max: "60s",
 			Doc:       "broker.session.timeout.ms; the other timeouts of a fail-over are proportional to it",
 			Fixed:     "a longer one only slows fail-overs",
 			Describes: true,

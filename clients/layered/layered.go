@@ -43,7 +43,7 @@ func (c *Client) Close() error { return errors.Join(c.cache.Close(), c.store.Clo
 func (l Layers) System() clients.System {
 	return clients.System{
 		Name:    l.Cache.Name + "+" + l.Store.Name,
-		Doc:     fmt.Sprintf("%s and %s together, for your own programs and for the workload cache-aside", l.Cache.Name, l.Store.Name),
+		Doc:     fmt.Sprintf("%s and %s together, for your own programs and the workload cache-aside", l.Cache.Name, l.Store.Name),
 		Options: slices.Concat(l.CacheOptions, l.StoreOptions),
 		Ports:   slices.Concat(l.Cache.Ports, l.Store.Ports),
 		Pod:     l.pod,

@@ -28,7 +28,7 @@ const (
 func Galera() clients.System {
 	s := System()
 	s.Name = "galera"
-	s.Doc = "MariaDB as a Galera cluster, whose nodes all accept writes; from Debian's package or your own image"
+	s.Doc = "MariaDB as a Galera cluster, whose nodes all accept writes"
 	s.Options = append(isolationOptions(readCommitted, repeatableRead), clients.Reads(
 		"local reads return the server's own data, which may be stale; sync reads first wait for earlier commits of other nodes (wsrep_sync_wait)",
 		[]string{readLocal}, readLocal, readSync), options.Option{

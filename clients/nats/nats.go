@@ -58,7 +58,7 @@ func System() clients.System {
 		Options: append([]options.Option{
 			reads,
 			{
-				Name: "polls", Kind: options.String, Default: pollConsumer, Values: []string{pollConsumer, pollGet},
+				Name: "polls", Kind: options.String, Advanced: true, Default: pollConsumer, Values: []string{pollConsumer, pollGet},
 				Mode: true, Only: []string{"log"}, Vary: []string{pollConsumer, pollGet},
 				Doc: "how clients read a log: with a consumer on any replica, or by getting single messages from the leader",
 			},

@@ -68,7 +68,7 @@ const mixed = "mixed"
 func System() clients.System {
 	return clients.System{
 		Name: "postgres",
-		Doc:  "PostgreSQL as a single node, with standbys, or with fail-over by Patroni; from Debian, conda-forge or an image",
+		Doc:  "PostgreSQL as a single node, with standbys, or with fail-over by Patroni",
 		Options: append([]options.Option{
 			{
 				Name: "mode", Kind: options.String, Default: single, Mode: true, Values: []string{single, standby, patroni},

@@ -21,7 +21,7 @@ const (
 func listOptions() []options.Option {
 	return []options.Option{
 		{
-			Name: "lists", Kind: options.String, Default: arrays, Values: []string{arrays, rows},
+			Name: "lists", Kind: options.String, Advanced: true, Default: arrays, Values: []string{arrays, rows},
 			Doc:  "how the append workload stores a list: one row with an array, or one row per element",
 			Hunt: []string{rows},
 		},

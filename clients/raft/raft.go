@@ -13,7 +13,7 @@ import (
 // store.
 func System(bugs []clients.Bug) clients.System {
 	s := bundled.System("raft", bugs)
-	s.Doc = "the bundled Raft store: registers, transactions, locks, expiring keys, watches, sessions and elections over a replicated log"
+	s.Doc = "the bundled Raft store, which keeps its data in a replicated log"
 	s.Open = bundled.OpenTxn
 	s.Methods = func() any { return bundled.TxnClient{Client: &bundled.Client{}} }
 	s.Options = []options.Option{

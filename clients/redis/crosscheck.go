@@ -18,7 +18,7 @@ import (
 
 func crossCheckOption() options.Option {
 	return options.Option{
-		Name: "check-replies", Kind: options.Bool, Default: "false",
+		Name: "check-replies", Kind: options.Bool, Advanced: true, Default: "false",
 		Doc: "whether transactions and scripts also read their key in other ways, so that counts, lengths, " +
 			"remaining times to live and WATCH are checked too (see form)",
 		Fixed: "the workload api compares the replies of many more commands",

@@ -17,7 +17,7 @@ const promotedAt = "promoted_at_ms"
 
 func failoverGapOption() options.Option {
 	return options.Option{
-		Name: "failover-gap", Kind: options.Duration, Default: "0s", Min: "0s", Max: "10m",
+		Name: "failover-gap", Kind: options.Duration, Advanced: true, Default: "0s", Min: "0s", Max: "10m",
 		Doc: "time before the fault admin:failover promotes the same node of a Cluster again; " +
 			"after four node timeouts, its last election has expired",
 		Fixed: "a hunt must also try fail-overs that follow each other closely",

@@ -36,7 +36,7 @@ const trustAfter = 5 * time.Second
 
 func trustOption() options.Option {
 	return options.Option{
-		Name: "trust-after", Kind: options.Duration, Default: "0s", Min: "0s", Max: "1m",
+		Name: "trust-after", Kind: options.Duration, Advanced: true, Default: "0s", Min: "0s", Max: "1m",
 		Doc: "while the sentinel on a client's node is down, and for this long after its start, the client asks another one; " +
 			"with 0, it never does (only mode=sentinel has sentinels)",
 		Fixed: "it only spares clients what a sentinel says before it has heard of a fail-over",

@@ -28,7 +28,7 @@ const (
 
 func prioritiesOption() options.Option {
 	return options.Option{
-		Name: "priorities", Kind: options.String, Server: true,
+		Name: "priorities", Kind: options.String, Advanced: true, Server: true,
 		Doc: "the replica-priority of the first nodes, such as '100 0 10'; the run then checks that the sentinels " +
 			"promote the replica with the lowest priority other than 0, and of those the one with most data (needs mode=sentinel)",
 		Fixed: "with a priority of 0, some fail-overs are impossible",

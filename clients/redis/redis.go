@@ -81,7 +81,7 @@ const replicaReads = "replica"
 func System() clients.System {
 	return clients.System{
 		Name: "redis",
-		Doc:  "Redis as a single node, replicated, with Sentinel or as a cluster; from Debian, conda-forge or an image",
+		Doc:  "Redis as a single node, replicated, with Sentinel or as a cluster",
 		Options: append([]options.Option{
 			{
 				Name: "mode", Kind: options.String, Default: sentinel, Mode: true,
@@ -118,7 +118,7 @@ func System() clients.System {
 				Describes: true,
 			},
 			{
-				Name: "sentinel-timers", Kind: options.String, Default: "short", Values: []string{"short", shortest, "default"},
+				Name: "sentinel-timers", Kind: options.String, Advanced: true, Default: "short", Values: []string{"short", shortest, "default"},
 				Doc: "short makes sentinels exchange their views more often, and enter TILT mode after a pause of 5 s instead of 2 s (SENTINEL DEBUG); " +
 					"shortest also makes them repeat a failed election sooner",
 				Dense:     shortest,

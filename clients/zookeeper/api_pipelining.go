@@ -20,7 +20,7 @@ import (
 
 func pipeliningOption() options.Option {
 	return options.Option{
-		Name: "compare-pipelining", Kind: options.Bool, Default: "false", Only: []string{"api"}, Hunt: []string{"true"},
+		Name: "compare-pipelining", Kind: options.Bool, Advanced: true, Default: "false", Only: []string{"api"}, Hunt: []string{"true"},
 		Doc: "send each sequence both at once and one request after another, and demand the same replies",
 	}
 }

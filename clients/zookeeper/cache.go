@@ -29,7 +29,7 @@ const (
 
 func ttlZnodeOption() options.Option {
 	return options.Option{
-		Name: "ttl-znode", Kind: options.String, Default: freshZnode, Values: []string{freshZnode, youngZnode, reusedZnode},
+		Name: "ttl-znode", Kind: options.String, Advanced: true, Default: freshZnode, Values: []string{freshZnode, youngZnode, reusedZnode},
 		Only: []string{"cache"}, Hunt: []string{freshZnode, reusedZnode},
 		Doc: "where a set stores a value with a TTL: in a fresh znode, or in a reused one, whose TTL then begins " +
 			"again (ZooKeeper can delete such a znode too early); young reuses only znodes that are not about to expire",

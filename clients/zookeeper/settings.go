@@ -112,7 +112,7 @@ func ttlCheckOption() options.Option {
 	// The shortest TTL of the workload cache. With ZooKeeper's default of a minute, nothing expires in most runs.
 	const often = "100ms"
 	return options.Option{
-		Name: "ttl-check", Kind: options.Duration, Min: "10ms", Max: "1h", Server: true,
+		Name: "ttl-check", Kind: options.Duration, Advanced: true, Min: "10ms", Max: "1h", Server: true,
 		For:   map[string]string{"cache": often, "cache-aside": often},
 		Doc:   "how often the leader looks for znodes whose TTL has passed (znode.container.checkIntervalMs)",
 		Fixed: "with a longer interval, fewer values expire",

@@ -15,7 +15,7 @@ const (
 
 func versionsOption() options.Option {
 	return options.Option{
-		Name: "versions", Kind: options.String, Default: zxidVersions, Values: []string{zxidVersions, znodeVersions},
+		Name: "versions", Kind: options.String, Advanced: true, Default: zxidVersions, Values: []string{zxidVersions, znodeVersions},
 		Only: []string{"register"}, Hunt: []string{zxidVersions, znodeVersions},
 		Doc: "which number in a reply is checked: the zxid of the change, or the znode's own version, on which a compare-and-set relies",
 	}

@@ -51,15 +51,15 @@ func Fault() nemesis.Fault {
 			options.Option{Name: "p", Doc: "probability that an operation fails", Kind: options.Float, Default: "1", Min: "0.0001", Max: "1", Vary: []string{"0.01", "0.9"}},
 			options.Option{Name: "by", Doc: "slow: how much longer a sync takes", Kind: options.Duration, Default: "200ms", Min: "1ms", Vary: []string{"5ms", "1s"}},
 			options.Option{
-				Name: "once", Kind: options.String, Values: []string{"", "true"},
+				Name: "once", Kind: options.String, Advanced: true, Values: []string{"", "true"},
 				Doc: "power failures: with once=true, the power does not fail again if no data was lost",
 			},
 			options.Option{
-				Name: "tear", Kind: options.String, Values: []string{"", tearSectors},
+				Name: "tear", Kind: options.String, Advanced: true, Values: []string{"", tearSectors},
 				Doc: "torn: with tear=sectors, an append can end within a page, which neither ext4 nor XFS allows",
 			},
 			options.Option{
-				Name: "names", Kind: options.String, Values: []string{"", namesPOSIX},
+				Name: "names", Kind: options.String, Advanced: true, Values: []string{"", namesPOSIX},
 				Doc: "lose-unsynced, in containers: with names=posix, only the sync of its folder saves a new or renamed file; ext4 and XFS are milder",
 			},
 		),

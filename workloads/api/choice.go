@@ -17,7 +17,7 @@ func choiceOptions() []options.Option {
 	const users = "users narrow a run with it"
 	return []options.Option{
 		{
-			Name: "sequence", Kind: options.Int, Default: "40", Min: "1", Max: "500", Vary: []string{"15", "100"},
+			Name: "sequence", Kind: options.Int, Advanced: true, Default: "40", Min: "1", Max: "500", Vary: []string{"15", "100"},
 			Doc: "number of requests that one operation sends to a new key space",
 		},
 		{
@@ -29,7 +29,7 @@ func choiceOptions() []options.Option {
 			Doc: "regular expression for the whole names of requests not to send",
 		},
 		{
-			Name: "leave-out", Kind: options.Int, Default: "0", Min: "0", Max: "90", Vary: []string{"25", "50"},
+			Name: "leave-out", Kind: options.Int, Advanced: true, Default: "0", Min: "0", Max: "90", Vary: []string{"25", "50"},
 			Doc: "percentage of the kinds of requests that the run leaves out at random, so that one crash does not hide the rest",
 		},
 	}

@@ -28,8 +28,8 @@ func Workload() workloads.Workload {
 			txns.Level(),
 			{Name: "accounts", Kind: options.Int, Default: "8", Min: "2", Max: "100", Vary: []string{"2", "20"}, Doc: "number of accounts; with only 2 accounts, the total does not reveal lost transfers"},
 			{Name: "total", Kind: options.Int, Default: "100", Min: "1", Max: "1000000", Vary: []string{"20", "1000000"}, Doc: "sum of all balances"},
-			{Name: "max-transfer", Kind: options.Int, Default: "5", Min: "1", Max: "1000000", Vary: []string{"1", "100"}, Doc: "maximum amount of a transfer"},
-			{Name: "read-only", Kind: options.Int, Default: "50", Min: "1", Max: "99", Vary: []string{"5", "90"}, Doc: "percentage of operations that read all accounts; the others are transfers"},
+			{Name: "max-transfer", Kind: options.Int, Advanced: true, Default: "5", Min: "1", Max: "1000000", Vary: []string{"1", "100"}, Doc: "maximum amount of a transfer"},
+			{Name: "read-only", Kind: options.Int, Advanced: true, Default: "50", Min: "1", Max: "99", Vary: []string{"5", "90"}, Doc: "percentage of operations that read all accounts; the others are transfers"},
 		},
 		New: build,
 		Check: func(p checker.Promise, _ checker.Budget) []checker.Checker {

@@ -34,7 +34,7 @@ func Workload() workloads.Workload {
 		Name: "batch",
 		Doc:  "batches that add an element to two tables; checks that the tables are complete and equal in the end",
 		Options: []options.Option{
-			{Name: "elements", Kind: options.Int, Default: "20", Min: "2", Max: "1000", Vary: []string{"2", "100"}, Doc: "number of elements added to a key before a new key replaces it"},
+			{Name: "elements", Kind: options.Int, Advanced: true, Default: "20", Min: "2", Max: "1000", Vary: []string{"2", "100"}, Doc: "number of elements added to a key before a new key replaces it"},
 		},
 		New: build,
 		Check: func(checker.Promise, checker.Budget) []checker.Checker {

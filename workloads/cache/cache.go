@@ -45,14 +45,14 @@ func Workload() workloads.Workload {
 		Doc:  "keys with a time to live; checks that no value is lost before its expiry or returned after it",
 		Options: []options.Option{
 			{Name: "ttl", Kind: options.Duration, Default: "400ms", Min: "10ms", Max: "10m", Vary: []string{"200ms", "2s"}, Doc: "time to live of keys; each write uses ttl, ttl/2, ttl/4 or no expiry"},
-			{Name: "ops-per-key", Kind: options.Int, Default: "120", Min: "10", Max: "100000", Vary: []string{"10", "500"}, Doc: "number of operations on a key before a new key replaces it"},
+			{Name: "ops-per-key", Kind: options.Int, Advanced: true, Default: "120", Min: "10", Max: "100000", Vary: []string{"10", "500"}, Doc: "number of operations on a key before a new key replaces it"},
 			{
-				Name: "await-expiry", Kind: options.Bool, Default: "false",
+				Name: "await-expiry", Kind: options.Bool, Advanced: true, Default: "false",
 				Doc:   "in the end, wait until all values with a time to live are gone, which finds those that never expire",
 				Fixed: "it only waits, and not every cache promises that values expire",
 			},
 			{
-				Name: "readers", Kind: options.Int, Default: "0", Min: "0", Max: "1000",
+				Name: "readers", Kind: options.Int, Advanced: true, Default: "0", Min: "0", Max: "1000",
 				Doc:   "how many clients of each node only read; at a node that is cut off, the others soon wait for a write",
 				Fixed: "with few clients, it would leave none that writes",
 				Dense: "1",

@@ -70,7 +70,7 @@ func Workload() workloads.Workload {
 				Doc: "what a write does to the cache: write-through sets the new value; invalidate deletes the entry; lease deletes the entry, and only one client may fill it again",
 			},
 			{
-				Name: "ops-per-key", Kind: options.Int, Default: "200", Min: "10", Max: "100000",
+				Name: "ops-per-key", Kind: options.Int, Advanced: true, Default: "200", Min: "10", Max: "100000",
 				Doc:  "number of operations on a key before a new key replaces it",
 				Hunt: []string{"10", "500"},
 			},

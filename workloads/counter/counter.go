@@ -32,7 +32,7 @@ func Workload() workloads.Workload {
 		Name: "counter",
 		Doc:  "counters; checks that every read returns a possible sum of the additions so far",
 		Options: []options.Option{
-			{Name: "ops-per-key", Kind: options.Int, Default: "200", Min: "10", Max: "1000000", Vary: []string{"10", "1000"}, Doc: "number of operations on a counter before a new counter replaces it"},
+			{Name: "ops-per-key", Kind: options.Int, Advanced: true, Default: "200", Min: "10", Max: "1000000", Vary: []string{"10", "1000"}, Doc: "number of operations on a counter before a new counter replaces it"},
 			{Name: "decrements", Kind: options.Bool, Default: "true", Vary: []string{"false"}, Doc: "whether some additions are negative"},
 			workloads.LevelOption(),
 		},

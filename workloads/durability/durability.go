@@ -44,8 +44,8 @@ func Workload() workloads.Workload {
 		Name: "durability",
 		Doc:  "appends to lists while the power fails; checks that only the last writes are lost, and none that the server confirmed to be on disk",
 		Options: []options.Option{
-			{Name: "elements", Kind: options.Int, Default: "100", Min: "1", Max: "10000", Vary: []string{"20", "500"}, Doc: "number of elements appended to a list before a new list replaces it"},
-			{Name: "confirm", Kind: options.Int, Default: "50", Min: "1", Max: "100", Vary: []string{"10", "100"}, Doc: "percentage of appends after which every second client waits until its writes are on disk"},
+			{Name: "elements", Kind: options.Int, Advanced: true, Default: "100", Min: "1", Max: "10000", Vary: []string{"20", "500"}, Doc: "number of elements appended to a list before a new list replaces it"},
+			{Name: "confirm", Kind: options.Int, Advanced: true, Default: "50", Min: "1", Max: "100", Vary: []string{"10", "100"}, Doc: "percentage of appends after which every second client waits until its writes are on disk"},
 		},
 		New:         build,
 		Check:       func(checker.Promise, checker.Budget) []checker.Checker { return []checker.Checker{check.New()} },

@@ -116,14 +116,14 @@ func Workload() workloads.Workload {
 			{Name: "ttl", Kind: options.Duration, Default: "500ms", Min: "10ms", Max: "10m", Vary: []string{"50ms", "3s"}, Doc: "lease or session timeout of a lock, adjusted to what the system supports"},
 			{Name: "hold", Kind: options.Duration, Default: "0s", Min: "0s", Max: "10m", Vary: []string{"1ms", "3s"}, Doc: "maximum time that a client holds a lock (the actual time is random); 0 means 1.2 times the lease"},
 			{
-				Name: "long-holders", Kind: options.Int, Default: "0", Min: "0", Max: "1000",
+				Name: "long-holders", Kind: options.Int, Advanced: true, Default: "0", Min: "0", Max: "1000",
 				Doc: "how many clients of each node keep a lock for one to two leases; if there are any, the others hold theirs " +
 					"for a few milliseconds, and a new lock replaces each one that a lost session blocks (needs hold=0s)",
 				Fixed: "with few clients, it would leave none that hands a lock over",
 				Dense: "1",
 			},
 			{
-				Name: "watch", Kind: options.Bool, Default: "true",
+				Name: "watch", Kind: options.Bool, Advanced: true, Default: "true",
 				Doc:   "whether a client stops using a lock when its lease ends",
 				Fixed: "a client that ignores the end of its lease is wrong by itself",
 			},
@@ -131,13 +131,13 @@ func Workload() workloads.Workload {
 				Name: "acquire", Kind: options.String, Default: "try", Values: []string{"try", "wait"}, Vary: []string{"wait"},
 				Doc: "what a client does if another client holds the lock: with try, the operation fails; with wait, it waits until its time limit (--opt timeout)",
 			},
-			{Name: "contention", Kind: options.Int, Default: "0", Min: "0", Max: "10000", Vary: []string{"1", "10"}, Doc: "number of clients that compete for each lock; 0 means that --keys determines this number"},
+			{Name: "contention", Kind: options.Int, Advanced: true, Default: "0", Min: "0", Max: "10000", Vary: []string{"1", "10"}, Doc: "number of clients that compete for each lock; 0 means that --keys determines this number"},
 			{
-				Name: "await-expiry", Kind: options.Bool, Default: "false",
+				Name: "await-expiry", Kind: options.Bool, Advanced: true, Default: "false",
 				Doc:   "in the end, take each lock once more; with etcd, ZooKeeper, Redis and client programs, that always happens",
 				Fixed: "it only waits, and not every lock expires",
 			},
-			{Name: "updates", Kind: options.Int, Default: "1", Min: "0", Max: "1000", Vary: []string{"0", "10"}, Doc: "how often a client updates the guarded data while it holds the lock"},
+			{Name: "updates", Kind: options.Int, Advanced: true, Default: "1", Min: "0", Max: "1000", Vary: []string{"0", "10"}, Doc: "how often a client updates the guarded data while it holds the lock"},
 			dataOption(),
 			{
 				Name: "level", Kind: options.String, Values: []string{consistency.Promised},

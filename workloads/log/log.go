@@ -63,7 +63,7 @@ func Workload() workloads.Workload {
 		Doc:  "append-only partitions; checks that consumers read every message once, in the order of the offsets",
 		Options: []options.Option{
 			{Name: "max-length", Kind: options.Int, Default: "4", Min: "1", Max: "100", Vary: []string{"1", "10"}, Doc: "maximum number of sends and polls in a transaction"},
-			{Name: "writes-per-key", Kind: options.Int, Default: "1024", Min: "1", Max: "100000", Vary: []string{"1", "1024"}, Doc: "number of messages in a partition before a new partition replaces it"},
+			{Name: "writes-per-key", Kind: options.Int, Advanced: true, Default: "1024", Min: "1", Max: "100000", Vary: []string{"1", "1024"}, Doc: "number of messages in a partition before a new partition replaces it"},
 		},
 		New: build,
 		Check: func(_ checker.Promise, b checker.Budget) []checker.Checker {

@@ -18,8 +18,8 @@ func Workload() workloads.Workload {
 		Doc:  "transactions that write one key or read a group of keys; checks that no two reads see two writes in opposite order",
 		Options: []options.Option{
 			txns.Level(),
-			{Name: "keys-per-group", Kind: options.Int, Default: "2", Min: "2", Max: "100", Vary: []string{"2", "5"}, Doc: "number of keys that are written at the same time and read together"},
-			{Name: "reads-per-pair", Kind: options.Int, Default: "8", Min: "2", Max: "1000", Vary: []string{"2", "20"}, Doc: "number of transactions that read a group of keys while other transactions write it"},
+			{Name: "keys-per-group", Kind: options.Int, Advanced: true, Default: "2", Min: "2", Max: "100", Vary: []string{"2", "5"}, Doc: "number of keys that are written at the same time and read together"},
+			{Name: "reads-per-pair", Kind: options.Int, Advanced: true, Default: "8", Min: "2", Max: "1000", Vary: []string{"2", "20"}, Doc: "number of transactions that read a group of keys while other transactions write it"},
 		},
 		New:   build,
 		Check: txns.Check,

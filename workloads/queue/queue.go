@@ -28,7 +28,7 @@ func Workload() workloads.Workload {
 		Name: "queue",
 		Doc:  "first-in-first-out queues; checks that no element is lost, repeated, out of order or invented",
 		Options: []options.Option{
-			{Name: "ops-per-key", Kind: options.Int, Default: "0", Min: "0", Vary: []string{"10", "500"}, Doc: "number of operations on a queue before a new queue replaces it; 0 means no limit"},
+			{Name: "ops-per-key", Kind: options.Int, Advanced: true, Default: "0", Min: "0", Vary: []string{"10", "500"}, Doc: "number of operations on a queue before a new queue replaces it; 0 means no limit"},
 			levelOption(),
 		},
 		New:     build,

@@ -48,12 +48,12 @@ func Workload() workloads.Workload {
 		Name: "register",
 		Doc:  "reads, writes and compare-and-sets of registers; checks that each register is linearizable",
 		Options: []options.Option{
-			{Name: "ops-per-key", Kind: options.Int, Default: "0", Min: "0", Vary: []string{"5", "500"}, Doc: "number of operations on a key before a new key replaces it; 0 for no limit"},
-			{Name: "read", Kind: options.Int, Default: "2", Min: "1", Vary: []string{"1", "10"}, Doc: "relative frequency of reads"},
-			{Name: "write", Kind: options.Int, Default: "1", Min: "1", Vary: []string{"1", "10"}, Doc: "relative frequency of writes"},
-			{Name: "cas", Kind: options.Int, Default: "1", Min: "0", Vary: []string{"0", "10"}, Doc: "relative frequency of compare-and-sets"},
+			{Name: "ops-per-key", Kind: options.Int, Advanced: true, Default: "0", Min: "0", Vary: []string{"5", "500"}, Doc: "number of operations on a key before a new key replaces it; 0 for no limit"},
+			{Name: "read", Kind: options.Int, Advanced: true, Default: "2", Min: "1", Vary: []string{"1", "10"}, Doc: "relative frequency of reads"},
+			{Name: "write", Kind: options.Int, Advanced: true, Default: "1", Min: "1", Vary: []string{"1", "10"}, Doc: "relative frequency of writes"},
+			{Name: "cas", Kind: options.Int, Advanced: true, Default: "1", Min: "0", Vary: []string{"0", "10"}, Doc: "relative frequency of compare-and-sets"},
 			{
-				Name: "own-keys", Kind: options.Bool, Default: "false",
+				Name: "own-keys", Kind: options.Bool, Advanced: true, Default: "false",
 				Doc: "each client that writes also uses a key of its own, where no other write hides a loss; " +
 					"the levels from sequential to monotonic-reads always do so",
 				Hunt: []string{"true"},

@@ -26,11 +26,11 @@ func Workload() workloads.Workload {
 		Options: []options.Option{
 			{Name: "ttl", Kind: options.Duration, Default: "1s", Min: "100ms", Max: "1m", Vary: []string{"500ms", "2s"}, Doc: "timeout of a lease or session, adjusted to what the system supports"},
 			{
-				Name: "refusals", Kind: options.Bool, Default: "false", Fixed: "only the clients of etcd and ZooKeeper support it",
+				Name: "refusals", Kind: options.Bool, Advanced: true, Default: "false", Fixed: "only the clients of etcd and ZooKeeper support it",
 				Doc: "etcd and ZooKeeper: clients go on using sessions that have ended, and connections that a session has left; each node must refuse them",
 			},
 			{
-				Name: "races", Kind: options.Bool, Default: "false", Fixed: "only the clients of etcd and ZooKeeper support it",
+				Name: "races", Kind: options.Bool, Advanced: true, Default: "false", Fixed: "only the clients of etcd and ZooKeeper support it",
 				Doc: "etcd and ZooKeeper: most sessions are closed at once, while they create further entries; none of these may remain",
 			},
 		},

@@ -41,7 +41,7 @@ func Workload() workloads.Workload {
 		Name: "set",
 		Doc:  "sets; checks that no element is lost, and that only added elements appear",
 		Options: []options.Option{
-			{Name: "elements", Kind: options.Int, Default: "20", Min: "2", Max: "100000", Vary: []string{"2", "100"}, Doc: "number of elements added to a set before a new set replaces it"},
+			{Name: "elements", Kind: options.Int, Advanced: true, Default: "20", Min: "2", Max: "100000", Vary: []string{"2", "100"}, Doc: "number of elements added to a set before a new set replaces it"},
 			{Name: "remove", Kind: options.Int, Default: "1", Min: "0", Max: "100", Vary: []string{"0", "10"}, Doc: "relative frequency of removals (additions: 4, reads: 5)"},
 			workloads.LevelOption(),
 		},

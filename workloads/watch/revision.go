@@ -83,15 +83,15 @@ func revisionKind() kind {
 				Doc: "stores with revisions: clients compact the store often, which discards the old revisions of all its keys",
 			},
 			{
-				Name: "watchers", Kind: options.Int, Default: "200", Min: "0", Max: "1000", Vary: []string{"0", "20"},
+				Name: "watchers", Kind: options.Int, Advanced: true, Default: "200", Min: "0", Max: "1000", Vary: []string{"0", "20"},
 				Doc: "stores with revisions: number of watchers that now and then share one stream",
 			},
 			{
-				Name: "lull", Kind: options.Duration, Default: "0s", Min: "0s", Max: "10s", Vary: []string{"300ms", "1s"}, Rare: true,
+				Name: "lull", Kind: options.Duration, Advanced: true, Default: "0s", Min: "0s", Max: "10s", Vary: []string{"300ms", "1s"}, Rare: true,
 				Doc: "stores with revisions: time without writes after every few of them, in which maintenance and faults meet an idle store",
 			},
 			{
-				Name: "burst", Kind: options.Int, Default: "6000", Min: "0", Max: "100000", Vary: []string{"0", "6000"},
+				Name: "burst", Kind: options.Int, Advanced: true, Default: "6000", Min: "0", Max: "100000", Vary: []string{"0", "6000"},
 				Doc: "stores with revisions: number of empty deletes, not limited by --rate, that make a cut-off node need a snapshot",
 			},
 		},

@@ -1,5 +1,5 @@
 // Package guide explains each anomaly to a reader who meets it for the first time. `faultline list anomalies NAME`
-// and docs/reference/anomalies.md show these texts.
+// prints these texts.
 //
 // Each file in the folder topics has the anomalies of one checker. An entry looks like this:
 //

@@ -12,7 +12,7 @@ import (
 // It has no default, like the settings of servers, with which it is refused on running nodes.
 func Option(except ...string) options.Option {
 	return options.Option{
-		Name: dataapi.BesideOption, Kind: options.String, Values: []string{"true", "false"}, Server: true,
+		Name: dataapi.BesideOption, Kind: options.String, Advanced: true, Values: []string{"true", "false"}, Server: true,
 		Hunt: []string{"true", "false"}, Except: append([]string{"api"}, except...),
 		Doc: "whether one more client sends random requests from the whole data API, on keys of its own",
 	}

@@ -30,7 +30,7 @@ const (
 // Option returns the option that enables the task.
 func Option() options.Option {
 	return options.Option{
-		Name: name, Kind: options.Int, Default: "0", Min: "0", Max: "100000",
+		Name: name, Kind: options.Int, Advanced: true, Default: "0", Min: "0", Max: "100000",
 		Doc:   "number of new keys that the fault admin:bulk writes each time; 0 leaves out that fault",
 		Fixed: "the keys slow down all later starts of the servers",
 	}

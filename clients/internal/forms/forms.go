@@ -48,7 +48,7 @@ type Offer struct {
 func (f Offer) Form() options.Option {
 	all := append(slices.Clone(f.Forms), Mixed)
 	return options.Option{
-		Name: "form", Kind: options.String, Default: all[0], Values: all, Vary: all, For: f.For,
+		Name: "form", Kind: options.String, Advanced: true, Default: all[0], Values: all, Vary: all, For: f.For,
 		Doc: "how clients send an operation: " + f.Doc + "; mixed chooses for each operation",
 	}
 }
@@ -56,7 +56,7 @@ func (f Offer) Form() options.Option {
 // Size returns the option "value-size".
 func (f Offer) Size() options.Option {
 	return options.Option{
-		Name: options.ValueSize, Kind: options.String, Default: "0", Only: f.Padded, Vary: []string{"0", "100", "0..4KiB", "0..128KiB"},
+		Name: options.ValueSize, Kind: options.String, Advanced: true, Default: "0", Only: f.Padded, Vary: []string{"0", "100", "0..4KiB", "0..128KiB"},
 		Doc: fmt.Sprintf("pad each value to a size such as 64KiB or max (%d bytes), or to sizes in a range such as 0..max; reads verify the padding", f.Largest),
 	}
 }

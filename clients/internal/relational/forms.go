@@ -56,7 +56,7 @@ func (f Offer) Options() []options.Option {
 	option := func(name string, values []string, doc string) options.Option {
 		all := slices.Concat([]string{Usual}, values, []string{forms.Mixed})
 		return options.Option{
-			Name: name, Kind: options.String, Default: Usual, Values: all,
+			Name: name, Kind: options.String, Advanced: true, Default: Usual, Values: all,
 			Hunt: Without(all, Usual, Merge, Chain, TwoPhase),
 			Doc:  doc + "; mixed chooses for each operation",
 		}
@@ -72,7 +72,7 @@ func (f Offer) Options() []options.Option {
 func IndexOption() options.Option {
 	all := []string{Primary, Secondary, Scan}
 	return options.Option{
-		Name: "index", Kind: options.String, Default: Primary, Values: all, Hunt: all[1:],
+		Name: "index", Kind: options.String, Advanced: true, Default: Primary, Values: all, Hunt: all[1:],
 		Doc: "how clients look up registers and lists: by the primary key, by a secondary index, or with a scan",
 	}
 }

@@ -57,6 +57,7 @@ func (t Table) Options() []options.Option {
 	for _, s := range t.Settings {
 		o := s.Option
 		o.Kind, o.Server, o.Doc = cmp.Or(o.Kind, options.Int), true, fmt.Sprintf("%s (%s)", o.Doc, s.Key)
+		o.Advanced = true // users give their own settings in the option "config", or with --config
 		all = append(all, o)
 	}
 	return append(all, options.Option{

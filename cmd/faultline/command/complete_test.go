@@ -134,7 +134,7 @@ func TestListsFitATerminal(t *testing.T) {
 	env := Default()
 	var out strings.Builder
 	for _, entries := range [][]entry{env.systemEntries(), env.workloadEntries(), env.faultEntries(), env.runEntries(), levelEntries()} {
-		out.WriteString(render.Document{listing{}.overview(entries), detailsOf(entries, width)}.Text(render.Screen{Width: width}))
+		out.WriteString(render.Document{overviewOf(entries, width), detailsOf(entries, width)}.Text(render.Screen{Width: width}))
 	}
 	for line := range strings.Lines(out.String()) {
 		if utf8.RuneCountInString(line) > width {

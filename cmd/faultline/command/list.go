@@ -47,7 +47,7 @@ func newListCmd(env *Env) *cobra.Command {
 		Use:   "list",
 		Short: "List systems, workloads, faults, levels, options and more",
 		Example: `  faultline list systems
-  faultline list systems etcd           with its versions and options
+  faultline list systems etcd           with its workloads, versions and options
   faultline list faults partition
   faultline list anomalies stale-read   with an example, its usual causes and the next step
   faultline list options                those of a run and of its environment
@@ -58,15 +58,15 @@ func newListCmd(env *Env) *cobra.Command {
 	var asJSON bool
 	list.PersistentFlags().BoolVar(&asJSON, "json", false, "print the list as JSON")
 	for _, l := range []listing{
-		{"systems", "system", "systems that can be tested", env.systemEntries},
-		{"workloads", "workload", "workloads, which determine the operations of a test", env.workloadEntries},
-		{"faults", "fault", "faults that --nemesis can inject", env.faultEntries},
-		{"levels", "level", "consistency models and isolation levels for --level", levelEntries},
-		{"options", "group of options", "options of a run and of each environment", env.runEntries},
-		{"anomalies", "anomaly", "anomalies, the most serious first, with the rule that each violates", anomalyEntries},
-		{"suites", "suite", "bundled suites, which `faultline suite NAME` runs", suiteEntries},
-		{"checkers", "checker", "checkers that analyze a run", env.checkerEntries},
-		{"models", "model", "kinds of data for `faultline check --model`", modelEntries},
+		{"systems", "system", "systems that can be tested", env.systemEntries, "its workloads, versions and options", "etcd"},
+		{"workloads", "workload", "workloads, which determine the operations of a test", env.workloadEntries, "its options", "lock"},
+		{"faults", "fault", "faults that --nemesis can inject", env.faultEntries, "its variants and options", "partition"},
+		{"levels", "level", "consistency models and isolation levels for --level", levelEntries, "", ""},
+		{"options", "group of options", "options of a run and of each environment", env.runEntries, "its options", "run"},
+		{"anomalies", "anomaly", "anomalies, the most serious first, with the rule that each violates", anomalyEntries, "an example and the usual causes", "stale-read"},
+		{"suites", "suite", "bundled suites, which `faultline suite NAME` runs", suiteEntries, "", ""},
+		{"checkers", "checker", "checkers that analyze a run", env.checkerEntries, "", ""},
+		{"models", "model", "kinds of data for `faultline check --model`", modelEntries, "", ""},
 	} {
 		list.AddCommand(l.command(env, &asJSON))
 	}

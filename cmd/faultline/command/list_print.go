@@ -17,6 +17,8 @@ import (
 type listing struct {
 	name, noun, short string
 	entries           func() []entry
+	// details says what the overview leaves out, and example is a name with which to see that. Both may be "".
+	details, example string
 }
 
 func (l listing) command(env *Env, asJSON *bool) *cobra.Command {
@@ -30,14 +32,22 @@ func (l listing) command(env *Env, asJSON *bool) *cobra.Command {
 				return err
 			case *asJSON:
 				return printJSON(env.Stdout, entries)
-			case env.width() == 0 && (len(names) == 0 || entries[0].Guide == nil):
-				return env.print(tableOf(entries))
-			case len(names) == 0:
-				return env.print(l.overview(entries))
+			case len(names) > 0, env.width() == 0 && l.fillsPipes():
+				return detailsOf(entries, env.width()).WriteText(env.Stdout, render.Screen{Width: env.width()})
 			}
-			return detailsOf(entries, env.width()).WriteText(env.Stdout, render.Screen{Width: env.width()})
+			err = env.print(overviewOf(entries, env.width()))
+			if l.details != "" {
+				hint := fmt.Sprintf("Add a name to see %s: faultline list %s %s", l.details, l.name, l.example)
+				hang(env.Stderr, "", hint, env.width()) // so that a pipe gets only the list
+			}
+			return err
 		},
 	}
+}
+
+// fillsPipes reports whether a pipe gets all variants and options even without a name, so that grep can search them.
+func (l listing) fillsPipes() bool {
+	return l.name == "workloads" || l.name == "faults" || l.name == "options"
 }
 
 // choose returns the entries with these names, or all entries if there are no names.
@@ -64,87 +74,71 @@ func namesOf(entries []entry) (names []string) {
 	return names
 }
 
-// tableOf returns one line for each entry, variant and option, for programs such as grep.
-func tableOf(entries []entry) render.Table {
-	t := render.Table{Unbroken: true}
-	add := func(name, text string) { t.Rows = append(t.Rows, render.Cells(name, text)) }
+// overviewOf returns a row for each entry, without its variants and options.
+func overviewOf(entries []entry, width int) render.Document {
+	table, selfTests := render.Table{Unbroken: width == 0}, render.Table{Unbroken: width == 0}
 	for _, e := range entries {
-		add(e.shown(), e.Doc)
-		if len(e.Workloads) > 0 {
-			add("", "  --workload "+strings.Join(e.Workloads, "|"))
-		}
-		if len(e.Versions) > 0 {
-			add("", "  --version "+strings.Join(e.Versions, "|"))
-		}
-		for _, a := range e.Args {
-			add("", "  "+e.Name+":"+a.Name+"  "+a.Doc)
-		}
-		for _, o := range e.Options {
-			add("", "  "+optionUsage(o)+"  "+optionDoc(o))
-		}
-	}
-	return t
-}
-
-// overview returns the entries without their variants and options.
-func (l listing) overview(entries []entry) render.Document {
-	var table, selfTests render.Table
-	var hint string
-	for _, e := range entries {
-		row := render.Cells(e.shown(), e.Doc)
-		if len(e.Workloads) > 0 {
-			row[1].Notes = render.Cells("workloads: " + strings.Join(e.Workloads, ", "))
-		}
-		if e.SelfTest {
+		if row := render.Cells(e.shown(), e.Doc); e.SelfTest {
 			selfTests.Rows = append(selfTests.Rows, row)
 		} else {
 			table.Rows = append(table.Rows, row)
 		}
-		if e.Guide != nil {
-			hint = "Add a name to see an example and the usual causes: faultline list anomalies stale-read"
-		} else if hint == "" && len(e.Options) > 0 {
-			hint = "Add a name to see its options: faultline list " + l.name + " " + e.Name
-		}
 	}
 	own := render.Section{Title: "These suites test faultline itself, and what its manual says:", Body: render.Document{selfTests}}
-	return render.Document{table, own, render.Gap{}, render.Paragraph(hint)}
+	return render.Document{table, own}
 }
 
 // detailsOf returns the entries with their versions, variants, options and guides.
 func detailsOf(entries []entry, width int) (d render.Document) {
-	const indent = "      "
-	add := func(head, text string) {
-		if text != "" {
-			d = append(d, hanging(head, text))
+	separator := ", " // lines break at spaces
+	if width == 0 {
+		separator = "|"
+	}
+	addFlag := func(flag string, values []string) {
+		if len(values) > 0 {
+			d = append(d, hanging("  "+flag+" ", strings.Join(values, separator)))
 		}
 	}
 	for _, e := range entries {
-		add(e.shown()+"  ", e.Doc)
+		d = append(d, hanging(e.shown()+"  ", e.Doc))
 		if e.Guide != nil {
 			d = append(d, guideOf(e.Guide))
 		}
-		add("  --workload ", strings.Join(e.Workloads, ", "))
-		add("  --version ", strings.Join(e.Versions, ", "))
+		addFlag("--workload", e.Workloads)
+		addFlag("--version", e.Versions)
 		for _, a := range e.Args {
-			add("  ", e.Name+":"+a.Name)
-			add(indent, a.Doc)
+			d = append(d, described(e.Name+":"+a.Name, a.Doc, width))
 		}
+		var advanced render.Document
 		for _, o := range e.Options {
-			usage := optionUsage(o)
-			if len("  "+usage) >= width {
-				usage = strings.ReplaceAll(usage, "|", "| ") // lines break at spaces
+			if lines := described(optionUsage(o), optionDoc(o), width); o.Advanced {
+				advanced = append(advanced, lines)
+			} else {
+				d = append(d, lines)
 			}
-			add("  ", usage)
-			add(indent, optionDoc(o))
+		}
+		if advanced != nil {
+			d = append(d, render.Gap{}, hanging("  ", "Advanced options, mainly for hunts and the bundled suites:"), advanced, render.Gap{})
 		}
 	}
 	return d
 }
 
+// described returns a usage with its description below. A width of 0 gives one line, for programs such as grep.
+func described(usage, doc string, width int) render.Block {
+	if width == 0 {
+		return hanging("  "+usage+"  ", doc)
+	}
+	if len("  "+usage) >= width {
+		usage = strings.ReplaceAll(usage, "|", "| ") // lines break at spaces
+	}
+	return render.Document{hanging("  ", usage), hanging("      ", doc)}
+}
+
 func optionUsage(o options.Option) string {
 	values := string(o.Kind)
 	if len(o.Values) > 0 {
-		values = strings.Join(o.Values, "|")
+		values = strings.Trim(strings.Join(o.Values, "|"), "|") // an empty value only means "not set"
 	}
 	return "--opt " + o.Name + "=" + values
 }

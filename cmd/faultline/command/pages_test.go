@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/checker/anomaly/guide"
-	"github.com/faultline-dev/faultline/options"
 )
 
 var updatePages = flag.Bool("update-pages", false, "write options.md and anomalies.md in docs/reference again")
@@ -31,114 +29,21 @@ func TestGeneratedPages(t *testing.T) {
 	}
 }
 
-// tableCell keeps a description from ending its cell, or from being read as HTML.
-func tableCell(s string) string {
-	return strings.NewReplacer("|", `\|`, "<", "&lt;", "\n", " ").Replace(s)
+// tableRow returns a row of a table in Markdown. It keeps a text from ending its cell, or from being read as HTML.
+func tableRow(cells ...string) string {
+	escape := strings.NewReplacer("|", `\|`, "<", "&lt;", "\n", " ")
+	for i, cell := range cells {
+		cells[i] = escape.Replace(cell)
+	}
+	return "|" + strings.Join(cells, " |") + "|\n"
 }
 
-func optionsPage(env *Env) string {
-	var b strings.Builder
-	b.WriteString("# Options\n\n`make docs` generates this page. Set an option with `--opt NAME=VALUE`, or under `opts` in a suite.\n" +
-		"`faultline help run` shows the flags.\n\n[Runs](#runs) · [Systems](#systems) · [Workloads](#workloads) · [Faults](#faults)\n")
-	for _, part := range []struct {
-		title, list string
-		entries     []entry
-	}{
-		{"Runs", "options", env.runEntries()},
-		{"Systems", "systems", env.systemEntries()},
-		{"Workloads", "workloads", env.workloadEntries()},
-		{"Faults", "faults", env.faultEntries()},
-	} {
-		fmt.Fprintf(&b, "\n## %s\n\n`faultline list %s` prints the same.\n", part.title, part.list)
-		firstOwner := map[string]string{}
-		for _, e := range part.entries {
-			fmt.Fprintf(&b, "\n### %s\n\n%s\n", e.Name, tableCell(e.Doc))
-			if len(e.Args) > 0 {
-				b.WriteString("\n| variant | meaning |\n|---|---|\n")
-			}
-			for _, a := range e.Args {
-				fmt.Fprintf(&b, "| `%s:%s` | %s |\n", e.Name, a.Name, tableCell(a.Doc))
-			}
-			writeOptions(&b, e, firstOwner)
-		}
+// markdownTable returns a table in Markdown, or "" if it has no rows.
+func markdownTable(rows []string, columns ...string) string {
+	if len(rows) == 0 {
+		return ""
 	}
-	return b.String()
-}
-
-// writeOptions writes the table of an entry's options. A row that an earlier entry has too becomes a link to that entry.
-func writeOptions(b *strings.Builder, e entry, firstOwner map[string]string) {
-	var rows, owners []string
-	shared := map[string][]string{}
-	for _, o := range e.Options {
-		row := fmt.Sprintf("| `%s` | %s | %s | %s |\n", o.Name, tableCell(valuesOf(o)), tableCell(o.Default), tableCell(meaningOf(o)))
-		same := strings.Replace(row, "`"+e.Name+".", "`", 1) // the options of a fault begin with its name
-		owner, isRepeated := firstOwner[same]
-		if !isRepeated {
-			firstOwner[same], rows = e.Name, append(rows, row)
-			continue
-		}
-		if shared[owner] == nil {
-			owners = append(owners, owner)
-		}
-		shared[owner] = append(shared[owner], "`"+o.Name+"`")
-	}
-	if rows != nil {
-		b.WriteString("\n| option | values | default | meaning |\n|---|---|---|---|\n" + strings.Join(rows, ""))
-	}
-	for _, owner := range owners {
-		fmt.Fprintf(b, "\nAs in [%s](#%s): %s.\n", owner, strings.ReplaceAll(owner, "+", ""), strings.Join(shared[owner], ", "))
-	}
-}
-
-func valuesOf(o options.Option) string {
-	switch {
-	case len(o.Values) > 0:
-		return strings.Join(o.Values, ", ")
-	case o.Min != "" && o.Max != "":
-		return o.Min + " to " + o.Max
-	case o.Min != "":
-		return o.Min + " or more"
-	}
-	return string(o.Kind)
-}
-
-func meaningOf(o options.Option) string {
-	text := o.Doc
-	if len(o.Only) > 0 {
-		text += " (only for " + strings.Join(o.Only, ", ") + ")"
-	}
-	if o.Since != "" {
-		text += " (since version " + o.Since + ")"
-	}
-	return text
-}
-
-func anomaliesPage() string {
-	var b strings.Builder
-	b.WriteString("# Anomalies\n\n`make docs` generates this page, and `faultline list anomalies NAME` prints the same. The most serious come first.\n" +
-		"Each anomaly has the rule that it violates, and a tiny history that shows it. " + guide.HowToRead + "\n\n")
-	var links []string
-	for _, e := range anomalyEntries() {
-		links = append(links, fmt.Sprintf("[%s](#%s)", e.Name, strings.ToLower(e.Name)))
-	}
-	b.WriteString(strings.Join(links, " ·\n") + "\n")
-	firstOwner := map[string]string{}
-	// once returns a paragraph for the first anomaly that has it, and a link to that anomaly for the others.
-	once := func(name, paragraph string) string {
-		if owner, isRepeated := firstOwner[paragraph]; isRepeated {
-			return fmt.Sprintf("See [%s](#%s).", owner, strings.ToLower(owner))
-		}
-		firstOwner[paragraph] = name
-		return paragraph
-	}
-	for _, e := range anomalyEntries() {
-		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n", e.Name, e.Doc)
-		for i, step := range e.Guide.Example {
-			fmt.Fprintf(&b, "%d. %s\n", i+1, step)
-		}
-		fmt.Fprintf(&b, "\n%s\n\n**Usual causes.** %s\n\n**Next step.** %s\n", e.Guide.Why, once(e.Name, e.Guide.Causes), once(e.Name, e.Guide.Next))
-	}
-	return b.String()
+	return "\n" + tableRow(columns...) + strings.Repeat("|---", len(columns)) + "|\n" + strings.Join(rows, "")
 }
 
 // TestListHasEveryOption compares the lists with the options that runs accept, which the error for an

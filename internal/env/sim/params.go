@@ -95,7 +95,9 @@ func Options() []options.Option {
 		all = append(all, o)
 	}
 	all = slices.Concat(all, optionsOf("raft", raft.Params()), optionsOf("paxos", paxos.Params()))
-	for i, o := range all { // these cost much time, and many commands soon overwrite rare states
+	for i, o := range all {
+		all[i].Advanced = true // the seed chooses the values
+		// These two cost much time, and many commands soon overwrite rare states.
 		all[i].Rare = o.Name == "commands" || o.Name == "heartbeat-ticks"
 	}
 	return all

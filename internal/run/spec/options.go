@@ -43,15 +43,15 @@ func RunOptions() []options.Option {
 		{Name: "plan", Kind: options.String, Default: DensePlan, Values: []string{DensePlan, TurnsPlan, RandomPlan, VariedPlan, RoundsPlan, CutsPlan}, Doc: "schedule of the faults: 'turns' starts them one by one at regular intervals; 'dense' does the same, except that partitions alone, of a lock, register or cache on a built-in cluster, follow each other as soon as the system has reacted; 'random' starts them at random times, so they overlap; 'varied' also randomizes their options and, in the simulator, triggers some on events such as a leader change; 'rounds' changes who is connected each time the system has reacted; 'cuts' tries each partial partition that leaves a majority, by default with five nodes"},
 		{Name: "reuse", Kind: options.Bool, Default: "false", Doc: "keep the containers for the next seed instead of creating new containers, unless the run failed; only with --seeds and --on docker"},
 		{
-			Name: TogetherOption, Kind: options.Int, Default: "1", Min: "1", Max: "100",
+			Name: TogetherOption, Kind: options.Int, Advanced: true, Default: "1", Min: "1", Max: "100",
 			Doc: "with --rate, how many operations start at the same moment, so that they overlap even at a low rate",
 		},
 		{
-			Name: IdleOption, Kind: options.Duration, Default: "0s", Min: "0s",
+			Name: IdleOption, Kind: options.Duration, Advanced: true, Default: "0s", Min: "0s",
 			Doc: "how long the clients start no operations in the middle of the run; at most half of --time",
 		},
 		{
-			Name: OthersOption, Kind: options.String,
+			Name: OthersOption, Kind: options.String, Advanced: true,
 			Doc: "workloads that run beside the tested one, separated by commas; they get the same --rate, but no verdict",
 		},
 		{
@@ -68,9 +68,9 @@ func RunOptions() []options.Option {
 			Name: CheckLevelOption, Kind: options.String,
 			Doc: "the same as --level, for a system file that has its own option named level",
 		},
-		{Name: "min-ok", Kind: options.Int, Default: "20", Min: "0", Doc: "minimum number of successful operations of each kind; with fewer, the verdict is unknown"},
-		{Name: "min-share", Kind: options.Float, Default: "0.05", Min: "0", Max: "1", Doc: "minimum share of successful operations of each kind, 0 to 1; below it, the verdict is unknown"},
-		{Name: "min-overlap", Kind: options.Int, Default: "10", Min: "0", Doc: "minimum number of operations that run at the same time as an operation of another client; with fewer, the verdict is unknown (does not apply to locks)"},
+		{Name: "min-ok", Kind: options.Int, Default: "20", Min: "0", Doc: "minimum number of successful operations of each kind; with fewer, the verdict is UNKNOWN"},
+		{Name: "min-share", Kind: options.Float, Default: "0.05", Min: "0", Max: "1", Doc: "minimum share of successful operations of each kind, 0 to 1; below it, the verdict is UNKNOWN"},
+		{Name: "min-overlap", Kind: options.Int, Default: "10", Min: "0", Doc: "minimum number of operations that run at the same time as an operation of another client; with fewer, the verdict is UNKNOWN (does not apply to locks)"},
 		{Name: "model", Kind: options.String, Default: ModelInside, Values: []string{ModelInside, ModelOutside}, Doc: "simulated runs: 'inside' uses only faults that a correct store must tolerate; 'outside' adds a fault that stores need not tolerate, and accepts the anomalies that this fault can cause"},
 		{Name: VaryOption, Kind: options.Bool, Default: "true", Doc: "whether the seed picks random values for the settings that you have not given, so that each seed tests another configuration. Simulated runs without --bug do that by default, and other runs only if you write vary=true"},
 	}, ClientOptions()...)

@@ -57,7 +57,7 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// hasAnchor reports whether GitHub gives this anchor to one of the page's headings.
+// hasAnchor reports whether GitHub gives this anchor to one of the page's headings, or whether the page sets it in HTML.
 func hasAnchor(page, anchor string) bool {
 	text, _ := os.ReadFile(page)
 	for _, m := range heading.FindAllStringSubmatch(string(text), -1) {
@@ -65,7 +65,7 @@ func hasAnchor(page, anchor string) bool {
 			return true
 		}
 	}
-	return false
+	return bytes.Contains(text, []byte(`<a id="`+anchor+`">`))
 }
 
 func TestReadmeIsShort(t *testing.T) {

@@ -14,11 +14,11 @@ import (
 func RandomOptions() []options.Option {
 	return []options.Option{
 		Level(),
-		{Name: "min-length", Kind: options.Int, Default: "1", Min: "1", Max: "100", Vary: []string{"2", "4"}, Doc: "minimum number of reads and writes in a transaction"},
+		{Name: "min-length", Kind: options.Int, Advanced: true, Default: "1", Min: "1", Max: "100", Vary: []string{"2", "4"}, Doc: "minimum number of reads and writes in a transaction"},
 		{Name: "max-length", Kind: options.Int, Default: "4", Min: "1", Max: "100", Vary: []string{"1", "10"}, Doc: "maximum number of reads and writes in a transaction"},
-		{Name: "writes-per-key", Kind: options.Int, Default: "256", Min: "1", Max: "100000", Vary: []string{"1", "256"}, Doc: "number of writes to a key before a new key replaces it"},
-		{Name: "read-only", Kind: options.Int, Default: "0", Min: "0", Max: "99", Vary: []string{"10", "90"}, Doc: "percentage of read-only transactions; in the others, half of the operations are reads"},
-		{Name: "hot-pair", Kind: options.Int, Default: "0", Min: "0", Max: "100", Vary: []string{"10", "100"}, Doc: "percentage of transactions that use only the two most popular keys"},
+		{Name: "writes-per-key", Kind: options.Int, Advanced: true, Default: "256", Min: "1", Max: "100000", Vary: []string{"1", "256"}, Doc: "number of writes to a key before a new key replaces it"},
+		{Name: "read-only", Kind: options.Int, Advanced: true, Default: "0", Min: "0", Max: "99", Vary: []string{"10", "90"}, Doc: "percentage of read-only transactions; in the others, half of the operations are reads"},
+		{Name: "hot-pair", Kind: options.Int, Advanced: true, Default: "0", Min: "0", Max: "100", Vary: []string{"10", "100"}, Doc: "percentage of transactions that use only the two most popular keys"},
 	}
 }
 
