@@ -42,7 +42,8 @@ func (j *job) goBuild(ctx context.Context, m clients.Module) error {
 		return j.noVersion(err)
 	}
 	j.say("compiling %s %s; the first time takes a minute or two", j.recipe.Name, j.version)
-	return command(ctx, src, j.goEnv(), "go", "build", "-trimpath", "-ldflags", "-s -w",
+	// The linker would drop the debugging data. These are also the flags of `make build`, whose packages go then reuses.
+	return command(ctx, src, j.goEnv(), "go", "build", "-trimpath", "-gcflags=all=-dwarf=false", "-ldflags", "-s -w",
 		"-o", filepath.Join(j.root, m.File), m.Path)
 }
 
