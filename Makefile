@@ -79,7 +79,8 @@ bin/faultline-linux-amd64 bin/faultline-linux-arm64: bin/faultline-linux-%:
 slow = grep -r --include='*_test.go' 'scope.Slow(t)' .
 # The package usersystems mostly waits, for several minutes. So it starts early, beside two that use the processors.
 series: ## run the slow tests that `make test` leaves out; they begin with scope.Slow
-	$(TEST) -short -tags series -timeout 60m -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -run "^($$($(slow) -h -B 1 | grep -o 'Test\w*' | paste -s -d '|' -))$$" \
+	$(RARE_GC) $(TEST) -short -tags series -timeout 60m -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -skip '$(SERIES_SKIP)' \
+		-run "^($$($(slow) -h -B 1 | grep -o 'Test\w*' | paste -s -d '|' -))$$" \
 		$$($(slow) -l | xargs -n1 dirname | sort -ru)
 
 # The tag short leaves out files whose tests would all skip themselves, but need the largest dependencies.
@@ -95,28 +96,22 @@ test-long: ## run all tests without -short, with the race detector
 	$(TEST_RACE) -timeout 60m ./...
 
 # The packages whose goroutines share memory. Those that import Kubernetes' client are left to
-# test-long, since compiling it again takes minutes.
-.PHONY: race-build race-1 race-2 race-3
-race: race-1 race-2 race-3 ## run the fast tests of the concurrent packages with the race detector
-
-# These two packages import almost all that the tests need, so CI can compile it ahead of them.
-race-build:
-	$(RARE_GC) CGO_ENABLED=1 $(GO) build $(RACE) ./internal/tests/testlab ./internal/tests/dockertest
-
-race-1:
-	$(TEST_RACE) -short -timeout 30m ./internal/hunt ./internal/hunt/search ./internal/run/probes/service \
-		$(addprefix ./internal/hunt/,crash random requests schedules tests)
-
-race-2:
-	$(TEST_RACE) -short -timeout 30m ./history/... ./internal/suites ./reports/serve ./reports/live ./faultlinetest \
-		./internal/run/runner ./internal/run/judge ./internal/run/intercept ./clients/gateway \
-		./docker/tunnel $(addprefix ./internal/hunt/requests/,scenario scenariorun)
+# test-long, since compiling it again takes minutes. The longest come first, so that no processor is idle at the end.
+# Those with real nodes or agents come last, where little else runs beside them.
+CONCURRENT := ./internal/run/runner ./faultlinetest $(addprefix ./internal/hunt/,tests schedules) ./internal/suites ./history/... \
+	./internal/hunt $(addprefix ./internal/hunt/,search crash random requests requests/scenario requests/scenariorun) \
+	$(addprefix ./internal/run/,probes/service judge intercept) ./reports/serve ./reports/live ./clients/gateway ./docker/tunnel \
+	./internal/env/local ./nemesis/all ./nemesis/custom ./clients ./clients/bundled ./clients/systemfile ./clients/clientprogram \
+	./internal/tests/usersystems ./cmd/faultline/internal/watchdog ./internal/stores/peer ./internal/stores/raft/server \
+	./docker/pods/agent/... ./docker/pods/links ./docker/pods/disk/diskd ./docker/pods/supervisor
+race: ## run the fast tests of the concurrent packages with the race detector
+	$(TEST_RACE) -short -timeout 30m $(CONCURRENT)
 	$(TEST_RACE) -short -run 'TestBeside|TestHistories|TestWorkersAgree|TestEveryKeyExplained|TestStops' ./checker/linear
 
-race-3:
-	$(TEST_RACE) -short -timeout 30m ./internal/env/local ./nemesis/all ./nemesis/custom ./clients ./clients/bundled \
-		./clients/systemfile ./clients/clientprogram ./internal/tests/usersystems ./cmd/faultline/internal/watchdog ./internal/stores/peer ./internal/stores/raft/server \
-		./docker/pods/agent/... ./docker/pods/links ./docker/pods/disk/diskd ./docker/pods/supervisor
+# CI compiles these tests while it waits for others. `go list -export` compiles, and links nothing.
+.PHONY: race-build
+race-build:
+	$(RARE_GC) CGO_ENABLED=1 $(GO) list $(RACE) -export -test $(CONCURRENT) ./checker/linear >/dev/null
 
 # The packages that decide verdicts. checker/linear stands for all checkers, which have mutants of their own.
 MUTANTS ?= checker/linear reports/verdict internal/suites internal/explain/findings $(addprefix internal/run/,judge preflight probes/service) \
@@ -303,7 +298,7 @@ examples-jepsen: build ## run the suites in examples/jepsen
 	done
 
 examples-lint: ## lint and type-check the examples in Python, Java and JavaScript, and those with their own go.mod
-	examples/lint.sh
+	$(RARE_GC) $(STATIC) examples/lint.sh
 
 .PHONY: examples-testcontainers workflows
 examples-testcontainers: build ## run the example of docs/go-tests.md with correct and with stale reads
@@ -355,32 +350,51 @@ fuzz: ## fuzz each parser of untrusted input for FUZZTIME
 	out=$$($(TEST) -run '^$$' -fuzz "^$${f#*:}\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s "$${f%:*}" 2>&1) || \
 	case "$$out" in *"Failing input"*) echo "$$out"; exit 1;; *"context deadline exceeded"*) ;; *) echo "$$out"; exit 1;; esac; done # FUZZTIME can expire in the middle of an input
 
-cover: ## measure the code coverage of the short tests
-	$(TEST) -short -timeout 60m -coverprofile=cover.out ./... && $(GO) tool cover -func=cover.out | tail -1
+# The product is what the command and the packages for users import. That leaves out the test kits and the tools.
+PRODUCT = $$($(GO) list -deps ./cmd/faultline ./faultlinetc ./faultlinetest ./docker/helper/... | grep '^$(MODULE)' | paste -s -d , -)
+# All tests, and the commands that they start, write their counters into one folder. With -coverprofile, the file would
+# repeat the whole module for each package.
+cover: ## measure which share of the product's statements the fast tests of all packages run; writes cover.out
+	dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && packages=$(TESTED) && code=0 && \
+	{ $(RARE_GC) $(TEST) $(QUICK) -timeout 120m -coverpkg ./... -exec "env GOCOVERDIR=$$dir" $$packages -args -test.gocoverdir="$$dir" || code=$$?; } && \
+	$(GO) tool covdata textfmt -i "$$dir" -pkg "$(PRODUCT)" -o cover.out && \
+	$(GO) tool cover -func cover.out | tail -n 1 && exit $$code
 
-.PHONY: ci-tests ci-integration ci-background
+# $(call timed,TARGETS) names targets that make TARGETS, and print how long each took. They do not build bin/faultline.
+timed = $(addprefix timed-,$(1))
+timed-%:
+	@.ci/phase $* $(MAKE) --no-print-directory -o build $*
+
+.PHONY: ci-tests ci-integration ci-background ci-images
 ci: export FAULTLINE_EACH_COMMIT = 1
-ci: build local-faults ## run the checks that CI runs after the tests
-	$(MAKE) -o build -j2 ci-tests ci-background
-	$(MAKE) -o build -j1 smoke core integration-alone
+ci: build ## run all that CI runs for each commit, and print how long each phase takes; needs Docker
+	$(MAKE) -j2 ci-tests ci-background
+	$(MAKE) -j1 $(call timed,local-faults smoke core integration-alone)
 
+# sim-bugs runs the first three tests with at least as many seeds and bugs. Its TestBugs checks the same figures as the fourth.
+ALSO_IN_SIM_BUGS := ^Test(SameSeedSameBytes|ShrinkAndReplay|ShrinkNeedsTheBug|FiguresOfPlantedBugs)$$$$
+
+# ci-images waits here if the background has not built all images yet, so that no test waits for one.
 # The last line keeps all processors busy, and would make the tests with real nodes miss their deadlines.
 ci-tests:
-	$(MAKE) -j1 verify series
-	$(MAKE) ci-integration
-	$(MAKE) -j1 race sim-bugs
+	$(MAKE) -j1 SERIES_SKIP='$(ALSO_IN_SIM_BUGS)' $(call timed,test verify series ci-images ci-integration)
+	$(MAKE) -j1 $(call timed,race sim-bugs)
 
 # These jobs use the processors while the tests wait. Add no test here: at this priority, it could miss a deadline.
 ci-background:
-	nice -n 10 $(MAKE) -j1 race-build lint
+	nice -n 10 $(MAKE) -j1 $(call timed,ci-images race-build lint)
+
+# The images that take long to build. If one fails, the test that needs it tries again and reports the error.
+ci-images:
+	-$(RARE_GC) bin/faultline images build etcd zookeeper redis postgres etcd:3.5.2 zookeeper:3.8.0 redis:7.0.15
 
 # These servers are slow to build or to start, so only `make nightly` tests their clients.
 SLOW_SERVERS := cassandra kafka mariadb nats postgres valkey
 
 # These tests often wait, so two groups run at once, the longest first. Three would overload two processors.
-ci-integration:
-	$(MAKE) -o build -j2 LEFT_OUT='$(SLOW_SERVERS)' integration-searches integration-command integration-systems \
-		integration-internal integration-containers quick-cases examples-lint
+ci-integration: build
+	$(MAKE) -j2 LEFT_OUT='$(SLOW_SERVERS)' \
+		$(call timed,$(addprefix integration-,searches command systems internal containers) quick-cases examples-lint)
 
 .PHONY: smoke quick-cases
 smoke: build ## run the suite smoke; beside other tests, it can exceed its budget

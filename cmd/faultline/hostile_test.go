@@ -33,6 +33,7 @@ const (
 // errors about them are short.
 func TestHostileInputs(t *testing.T) {
 	scope.Slow(t)
+	t.Setenv("GOGC", "100") // the limit is for the default, which make raises
 	if runtime.GOOS != "linux" {
 		t.Skip("skipped: elsewhere the peak memory of a process has another unit")
 	}
@@ -135,6 +136,7 @@ func TestHostileInputs(t *testing.T) {
 // each file is within its limits. The input is 1,000 runs that share 1 MiB of results through hard links.
 func TestWatchdog(t *testing.T) {
 	scope.Slow(t)
+	t.Setenv("GOGC", "100") // the limit is for the default, which make raises
 	dir := t.TempDir()
 	run := filepath.Join(dir, "run")
 	results := `{"format":1,"verdict":"valid","reason":"` + strings.Repeat("x", 1<<20) + `"}`

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -27,7 +28,10 @@ func TestIntegrationOwnSourceIsBuilt(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath=false", "-o", program, pkg)
+	// Any build with C gives a dynamic program. One for the race detector reuses the packages that `make race` needs anyway.
+	_, err := exec.LookPath("gcc")
+	race := "-race=" + strconv.FormatBool(err == nil)
+	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath=false", race, "-o", program, pkg)
 	build.Env = append(os.Environ(), "CGO_ENABLED=") // make turns it off
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

@@ -42,6 +42,7 @@ func given(seed uint64) faultline.Test {
 // with testdata/seeds.txt. People keep seeds that show a bug, so a seed must change only on purpose:
 // then run the test with -update. With -short, only the first 40 seeds are simulated.
 func TestSeedsKeepTheirMeaning(t *testing.T) {
+	t.Parallel()
 	const seeds, file = 1000, "testdata/seeds.txt"
 	stored, err := os.ReadFile(file)
 	if err != nil && !*update {
