@@ -8,7 +8,6 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/base/phrase/phrasetest"
-	"github.com/faultline-dev/faultline/internal/tests/reportcheck"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 )
 
@@ -47,7 +46,7 @@ func findBug(t *testing.T, b clients.Bug) {
 		for _, a := range run.Anomalies {
 			phrasetest.Check(t, a.Explain)
 		}
-		reportcheck.Run(t, run.Folder)
+		checkReport(t, run.Folder)
 		checkFigures(t, run.Folder)
 		found := run.AnomalyCounts()
 		expected := append([]string{"election-safety", "log-matching", "leader-completeness", "state-machine-safety", "durability", "unsafe-lease", "version-conflict", "version-regression"}, b.Expects...)

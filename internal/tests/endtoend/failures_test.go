@@ -11,7 +11,6 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/internal/suites"
-	"github.com/faultline-dev/faultline/internal/tests/reportcheck"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -93,7 +92,7 @@ func TestStoredFailuresBeginWithTheirCause(t *testing.T) {
 					t.Errorf("%s calls it documented", output)
 				}
 			}
-			reportcheck.Run(t, filepath.Join(dir, name))
+			checkReport(t, filepath.Join(dir, name))
 		})
 	}
 }

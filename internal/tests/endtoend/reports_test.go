@@ -11,7 +11,6 @@ import (
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/internal/tests/reference"
-	"github.com/faultline-dev/faultline/internal/tests/reportcheck"
 	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/testlab"
 	"github.com/faultline-dev/faultline/reports"
@@ -58,7 +57,7 @@ func TestReportsOfRealFindings(t *testing.T) {
 			"etcd 3.6.16 returned stale data.", "acknowledges cas 12 → 18", "! n3 (follower, cut off) answers",
 		},
 	} {
-		got := reportcheck.Run(t, filepath.Join(dir, name)).String()
+		got := checkReport(t, filepath.Join(dir, name)).String()
 		for _, text := range want {
 			if !strings.Contains(got, text) {
 				t.Errorf("%s: no %q in\n%s", name, text, got)
@@ -120,7 +119,7 @@ func checkFirstReport(t *testing.T, test faultline.Test) int {
 			t.Fatalf("%s, seed %d: %v", test.Bug, run.Test.Seed, err)
 		}
 		if run.Verdict == checker.Invalid {
-			return min(1, len(reportcheck.Run(t, run.Folder).Story))
+			return min(1, len(checkReport(t, run.Folder).Story))
 		}
 	}
 	return 0
@@ -145,9 +144,9 @@ func TestReportsOfTheReferenceStore(t *testing.T) {
 		if err != nil || len(folders) != 1 {
 			t.Fatalf("the run has the folders %v: %v", folders, err)
 		}
-		reportcheck.Run(t, folders[0])
+		checkReport(t, folders[0])
 		if slices.Contains([]string{"register", "lock", "cache", "cache-aside"}, b.Workload) {
-			reportcheck.RequireStories(t, folders[0])
+			requireStories(t, folders[0])
 		}
 	}
 }

@@ -19,7 +19,6 @@ import (
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/runner"
 	"github.com/faultline-dev/faultline/internal/run/spec"
-	"github.com/faultline-dev/faultline/internal/tests/reportcheck"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/rundir/experiments"
 	"github.com/faultline-dev/faultline/reports/verdict"
@@ -76,7 +75,7 @@ func firedBy(t *testing.T, run, twin faultline.Run) time.Duration {
 // checkStory checks that the first story of a failure is about what the bug has done.
 func checkStory(t *testing.T, lab faultline.Lab, run faultline.Run, workloadOfBug string) {
 	t.Helper()
-	report := reportcheck.Run(t, run.Folder)
+	report := checkReport(t, run.Folder)
 	if len(report.Story) == 0 {
 		t.Fatalf("the failure has no story: %s", report)
 	}

@@ -24,7 +24,6 @@ import (
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/cmd/faultline/recorded"
 	"github.com/faultline-dev/faultline/history"
-	"github.com/faultline-dev/faultline/internal/tests/reportcheck"
 	"github.com/faultline-dev/faultline/internal/tests/scope"
 	"github.com/faultline-dev/faultline/internal/tests/speed"
 	"github.com/faultline-dev/faultline/internal/tests/tickets"
@@ -190,7 +189,7 @@ func TestAStoredRunIsDrawnButNotJudgedWithoutItsProgram(t *testing.T) {
 	if err != nil || run.Verdict != checker.Invalid || run.Anomalies[0].Name != "nonlinearizable" {
 		t.Fatalf("got %v, %v", run, err)
 	}
-	page := reportcheck.Drawings(t, filepath.Join(run.Folder, rundir.IndexFile))
+	page := unpackDrawings(t, filepath.Join(run.Folder, rundir.IndexFile))
 	if !bytes.Contains(page, []byte("fits your model")) || !bytes.Contains(page, []byte("take 2 → ")) {
 		t.Error("Porcupine's page lacks the model's steps")
 	}

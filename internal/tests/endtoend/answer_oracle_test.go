@@ -1,4 +1,4 @@
-package reportcheck
+package endtoend_test
 
 import (
 	"reflect"
@@ -67,8 +67,9 @@ func observes(o history.Operation) bool {
 	return o.Observed != nil || o.Type == history.OK && (isRead(o) || o.F == "cas")
 }
 
-// found returns the state that an operation has seen, and left the state after it. The state of an element is a boolean.
-func found(o history.Operation) any {
+// stateSeen returns the state that an operation has seen, and stateAfter the state that it has left. The state of an
+// element is a boolean.
+func stateSeen(o history.Operation) any {
 	switch {
 	case o.Observed != nil:
 		return o.Observed.Value
@@ -78,10 +79,10 @@ func found(o history.Operation) any {
 	return o.Out
 }
 
-func left(o history.Operation) any {
+func stateAfter(o history.Operation) any {
 	switch {
 	case isRead(o), o.Observed != nil:
-		return found(o)
+		return stateSeen(o)
 	case o.F == "cas":
 		return o.In.([]any)[1]
 	case o.F == "add", o.F == "remove":
@@ -93,9 +94,9 @@ func left(o history.Operation) any {
 // explained reports whether the state that an answer has found can still be current: it is the initial one or that of
 // some write, and no operation between that write and the answer has left another state.
 func explained(others []history.Operation, answer history.Operation) bool {
-	state := found(answer)
+	state := stateSeen(answer)
 	sources := slices.DeleteFunc(slices.Clone(others), func(o history.Operation) bool {
-		return isRead(o) || o.Type == history.Fail || o.Invoke > answer.Return || !reflect.DeepEqual(left(o), state)
+		return isRead(o) || o.Type == history.Fail || o.Invoke > answer.Return || !reflect.DeepEqual(stateAfter(o), state)
 	})
 	if state == nil || state == false {
 		sources = append(sources, history.Operation{Return: -1})
@@ -107,17 +108,17 @@ func explained(others []history.Operation, answer history.Operation) bool {
 
 // replaces reports whether o proves that the state which source has left was gone before the answer, or for it.
 func replaces(o, source history.Operation, others []history.Operation, answer history.Operation) bool {
-	state := found(answer)
-	if o.Type != history.OK && o.Observed == nil || reflect.DeepEqual(left(o), state) {
+	state := stateSeen(answer)
+	if o.Type != history.OK && o.Observed == nil || reflect.DeepEqual(stateAfter(o), state) {
 		return false
 	}
 	swaps := func(x history.Operation) bool { return x.F == "cas" && x.Type == history.OK }
-	if swaps(o) && reflect.DeepEqual(found(o), state) && (swaps(answer) || o.Return < answer.Invoke) {
+	if swaps(o) && reflect.DeepEqual(stateSeen(o), state) && (swaps(answer) || o.Return < answer.Invoke) {
 		return true
 	}
 	written := source.Return // a write with an unknown outcome has happened when its value is seen
 	for _, seen := range others {
-		if observes(seen) && reflect.DeepEqual(found(seen), state) && seen.Return > source.Invoke {
+		if observes(seen) && reflect.DeepEqual(stateSeen(seen), state) && seen.Return > source.Invoke {
 			written = min(written, seen.Return)
 		}
 	}

@@ -1,13 +1,7 @@
-// Package reportcheck tests what every report must do for its reader. It reads the page as a reader does, and judges
-// the operations by rules of its own, so that it shares no code with what it tests.
-package reportcheck
+package endtoend_test
 
 import (
-	"compress/flate"
-	"encoding/base64"
 	"html"
-	"io"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -25,14 +19,14 @@ import (
 // twoLines is the number of characters in two lines of a page's headline.
 const twoLines = 120
 
-// A Report is what a reader sees on the first screen.
-type Report struct {
+// A firstScreen is what a reader sees on the first screen.
+type firstScreen struct {
 	Headline string
-	Story    []Event
+	Story    []storyEvent
 }
 
-// An Event is a step of the story.
-type Event struct {
+// A storyEvent is a step of the story.
+type storyEvent struct {
 	Text string
 	Red  bool
 	// Op is the operation that the event tells, or nil.
@@ -40,28 +34,29 @@ type Event struct {
 }
 
 var (
-	headline     = regexp.MustCompile(`(?s)<h1>(.*?)</h1>`)
-	event        = regexp.MustCompile(`<li( class="wrong")?><span class="pin (\w+)[^>]*>(\d+)</span>.*?<span>(.*?)</span></li>`)
+	headlineTag  = regexp.MustCompile(`(?s)<h1>(.*?)</h1>`)
+	eventTag     = regexp.MustCompile(`<li( class="wrong")?><span class="pin (\w+)[^>]*>(\d+)</span>.*?<span>(.*?)</span></li>`)
 	toldWorkload = regexp.MustCompile(`<h3 class="workload">Workload ([a-z-]+)</h3>`) // the story is about the first
-	drawings     = regexp.MustCompile(`<div id="drawings" hidden>(.*?)</div>`)
 	namedNode    = regexp.MustCompile(` on (n\d)\.$|left (n\d) with`)
 	namedWriter  = regexp.MustCompile(` that (n\d) had acknowledged\.$`)
 	sentenceEnd  = regexp.MustCompile(`[.!?] \p{Lu}`)
 	privateWords = regexp.MustCompile(`returns: |<dd>form=alone|<b>\w+_\w+</b>|>power<| stands? elsewhere`)
 )
 
-// Run renders the page of a stored run, checks it, and returns its first screen.
-func Run(t *testing.T, dir string) Report {
+// checkReport renders the page of a stored run, checks what every report must do for its reader, and returns the first
+// screen. It reads the page as a reader does, and judges the operations by rules of its own, so that it shares no code
+// with what it tests.
+func checkReport(t *testing.T, dir string) firstScreen {
 	t.Helper()
-	run := open(t, dir)
+	run := openRun(t, dir)
 	var page strings.Builder
 	if err := reports.WriteHTML(&page, run); err != nil {
 		t.Fatal(err)
 	}
 	if told := toldWorkload.FindStringSubmatch(page.String()); told != nil {
-		run = open(t, filepath.Join(dir, rundir.WorkloadDir(told[1])))
+		run = openRun(t, filepath.Join(dir, rundir.WorkloadDir(told[1])))
 	}
-	r := read(page.String(), run.History)
+	r := readFirstScreen(page.String(), run.History)
 	problems := slices.Concat(r.headlineProblems(run.Results), r.storyProblems(run))
 	visible, _, _ := strings.Cut(page.String(), "<footer>")
 	if word := privateWords.FindString(visible); word != "" {
@@ -73,23 +68,7 @@ func Run(t *testing.T, dir string) Report {
 	return r
 }
 
-// Drawings returns Porcupine's own page, which the page at path contains in a packed form.
-func Drawings(t *testing.T, path string) []byte {
-	t.Helper()
-	page, err := os.ReadFile(path) //nolint:gosec // the test has written it
-	packed := drawings.FindSubmatch(page)
-	if packed == nil {
-		t.Fatalf("%s has no drawings: %v", path, err)
-	}
-	text := strings.NewReader(html.UnescapeString(string(packed[1])))
-	unpacked, err := io.ReadAll(flate.NewReader(base64.NewDecoder(base64.StdEncoding, text)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return unpacked
-}
-
-func open(t *testing.T, dir string) reports.Source {
+func openRun(t *testing.T, dir string) reports.Source {
 	t.Helper()
 	folder, err := rundir.Open(dir)
 	if err != nil {
@@ -102,10 +81,10 @@ func open(t *testing.T, dir string) reports.Source {
 	return run
 }
 
-// RequireStories checks that each anomaly of a stored run with one workload has a story.
-func RequireStories(t *testing.T, dir string) {
+// requireStories checks that each anomaly of a stored run with one workload has a story.
+func requireStories(t *testing.T, dir string) {
 	t.Helper()
-	run := open(t, dir)
+	run := openRun(t, dir)
 	for _, a := range run.Results.Anomalies {
 		if reports.Story(run, a) == nil {
 			t.Errorf("%s: this anomaly has no story: %v", dir, a.Anomaly)
@@ -114,7 +93,7 @@ func RequireStories(t *testing.T, dir string) {
 }
 
 // String returns the headline and the events in lines. A red event begins with "!".
-func (r Report) String() string {
+func (r firstScreen) String() string {
 	lines := []string{r.Headline}
 	for _, e := range r.Story {
 		lines = append(lines, map[bool]string{true: "! ", false: "  "}[e.Red]+e.Text)
@@ -122,11 +101,11 @@ func (r Report) String() string {
 	return strings.Join(lines, "\n")
 }
 
-func read(page string, h *history.History) Report {
+func readFirstScreen(page string, h *history.History) firstScreen {
 	text := func(s string) string { return strings.ReplaceAll(html.UnescapeString(s), "\u00a0", " ") }
-	r := Report{Headline: text(headline.FindStringSubmatch(page)[1])}
-	for _, m := range event.FindAllStringSubmatch(page, -1) {
-		e := Event{Text: text(m[4]), Red: m[1] != ""}
+	r := firstScreen{Headline: text(headlineTag.FindStringSubmatch(page)[1])}
+	for _, m := range eventTag.FindAllStringSubmatch(page, -1) {
+		e := storyEvent{Text: text(m[4]), Red: m[1] != ""}
 		if m[2] == "op" {
 			evidence := regexp.MustCompile(`(?s)id="evidence-` + m[3] + `".*?event (\d+)`)
 			index, _ := strconv.Atoi(evidence.FindStringSubmatch(page)[1]) // the pattern has only digits
@@ -137,7 +116,7 @@ func read(page string, h *history.History) Report {
 	return r
 }
 
-func (r Report) headlineProblems(results rundir.Results) (problems []string) {
+func (r firstScreen) headlineProblems(results rundir.Results) (problems []string) {
 	if utf8.RuneCountInString(r.Headline) > twoLines {
 		problems = append(problems, "the headline has more than two lines")
 	}
@@ -156,11 +135,11 @@ func (r Report) headlineProblems(results rundir.Results) (problems []string) {
 	return problems
 }
 
-func (r Report) namesLoss() bool {
+func (r firstScreen) namesLoss() bool {
 	return regexp.MustCompile(` lost (an? )?(acknowledged )?write`).MatchString(r.Headline)
 }
 
-func (r Report) storyProblems(run reports.Source) (problems []string) {
+func (r firstScreen) storyProblems(run reports.Source) (problems []string) {
 	var ops, red []history.Operation
 	for _, e := range r.Story {
 		if e.Op != nil {
