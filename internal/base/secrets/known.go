@@ -62,7 +62,13 @@ var (
 	reference = regexp.MustCompile(`^\$([A-Z_][A-Z_]*|\{[A-Z_][A-Z_\d]*\}|\([A-Z_][A-Z_\d]*\)|[a-z@*?!#\d])$`)
 	// punctuation matches the operators of a shell, and the brackets of YAML and JSON.
 	punctuation = regexp.MustCompile(`^([^\pL\pN]{1,3}|\d?>&\d|\d>>?|<<-?EOF|\[(Unit|Service|Install)\])$`)
-	camelHump   = regexp.MustCompile(`([a-z])([A-Z])`)
+	// takesClass matches the names of the settings whose value is a class of Java, and className matches such a value.
+	takesClass = regexp.MustCompile(`(factory|provider(-\d+|-sasl|-x509)?|class(-name)?|cnxn-socket|manager-name)$`)
+	className  = regexp.MustCompile(`^([a-z][a-z\d]*\.){2,}[A-Z][A-Za-z\d]*$`)
+	// nestedSettings matches a mapping of YAML in one line, such as etcd's {cert-file: /etc/a.pem, auto-tls: true}.
+	nestedSettings = regexp.MustCompile(`^\{` + nestedSetting.String() + `(, ` + nestedSetting.String() + `)*\}$`)
+	nestedSetting  = regexp.MustCompile(`[a-z]+(-[a-z]+)+: ("([^"\\]|\\.)*"|'[^']*'|\[[^\]"']*\]|[^\s,{}"']+)`)
+	camelHump      = regexp.MustCompile(`([a-z])([A-Z])`)
 )
 
 // normal returns the name of a setting, a flag or a property in lower case, with hyphens between its words.

@@ -42,6 +42,11 @@ syncLimit = 5000
 server.1=zk-1.example:2888:3888:observer;2181
 4lw.commands.whitelist=srvr, mntr
 dataLogDir=/srv/zk
+serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory
+authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
+metricsProvider.className=com.example.metrics.Provider
+JVMFLAGS="-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty"
+peer-transport-security: {cert-file: /etc/etcd/peer.pem, key-file: /etc/etcd/peer.key, trusted-ca-file: "", auto-tls: true}
 SERVER_JVMFLAGS="-Xmx512m -Dzookeeper.forceSync=no -Djute.maxbuffer=4194304"
 election-timeout: 5000
 client-cert-auth: true
@@ -77,6 +82,10 @@ func TestEqualValuesGetEqualStandIns(t *testing.T) {
 		{"unheard-of", "84629173", "[hidden:unheard-of]"},
 		{"appendfsync", "s3cr3t", "[hidden:appendfsync]"},
 		{"dir", "/data # was hunter2", "/data [hidden:comment]"},
+		{"ssl.keyStore.password", "my.own.Secret1", "[hidden:ssl.keyStore.password]"},
+		{"serverCnxnFactory", "Zq7pLm2x", "[hidden:serverCnxnFactory]"},
+		{"tls", `{auto-tls: true, key-pass: "b, cert-file: c", other-one: Xk4vB9wq}`, "{auto-tls: true, key-pass: [hidden:key-pass], other-one: [hidden:other-one]}"},
+		{"auth-token", "{correct-horse: true}", "[hidden:auth-token]"},
 		{"listen-client-urls", "http://bob:pw@host:2379", "[hidden:listen-client-urls]"},
 	} {
 		if got := s.Setting(c[0], c[1]); got != c[2] {

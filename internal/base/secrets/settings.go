@@ -12,6 +12,15 @@ var wordOfValue = regexp.MustCompile(`(?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|\S)
 // Setting returns the value of a server's setting as it may be shown. key is a setting of Redis, such as "save" or
 // "sentinel auth-pass", a key of zoo.cfg, a property of Java, or a flag. The value is as it is written, with its quotes.
 func (s *Set) Setting(key, value string) (shown string) {
+	if className.MatchString(value) && takesClass.MatchString(normal(key)) {
+		return value
+	}
+	if nestedSettings.MatchString(value) && !suggestsSecret(normal(key)) {
+		return nestedSetting.ReplaceAllStringFunc(value, func(setting string) string {
+			name, own, _ := strings.Cut(setting, ": ")
+			return name + ": " + s.Setting(name, own)
+		})
+	}
 	words := wordOfValue.FindAllString(value, -1)
 	return withWords(value, wordOfValue, s.settingWords(key, words, value))
 }
