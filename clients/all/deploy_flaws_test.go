@@ -134,7 +134,7 @@ func TestARemedyThatMovesOrJoinsDataGivesNoSteps(t *testing.T) {
 		files        []string
 		endsWithPod  bool
 	}{
-		{"zookeeper", "standalone", []string{"zoo.cfg\ndataDir=/srv", "n1=myid\n1", "n2=myid\n2", "n3=myid\n3"}, false},
+		{"zookeeper", "standalone", []string{"zoo.cfg\ndataDir=/srv", "n1=myid\n1", "n2=myid\n2", "n3=own.cfg\nserver.1=a:1:2\nserver.3=c:1:2"}, false},
 		{"zookeeper", "volatile-folder", []string{inEmptyDir}, true},
 		{"zookeeper", "volatile-folder", []string{strings.Replace(zooKeeperChart, "mountPath: /store", "mountPath: /other", 1)}, true},
 		{"redis", "volatile-folder", []string{"redis.conf\ndir /dev/shm/redis"}, false},
@@ -148,5 +148,12 @@ func TestARemedyThatMovesOrJoinsDataGivesNoSteps(t *testing.T) {
 		if !slices.ContainsFunc(about.Flaws, hasNoSteps) || about.Backup == "" || about.EndsWithPod != c.endsWithPod {
 			t.Errorf("%s, %s: got %+v, the backup %q, and EndsWithPod %v", c.system, c.flaw, about.Flaws, about.Backup, about.EndsWithPod)
 		}
+	}
+}
+
+func TestStandaloneZooKeepersGetTheStepsThatKeepOneOfThem(t *testing.T) {
+	flaws := flawsIn(t, "zookeeper", []string{"zoo.cfg\ndataDir=/srv", "n1=myid\n1", "n2=myid\n2", "n3=myid\n3"})
+	if len(flaws) != 1 || !strings.HasPrefix(flaws[0].Remedy, "ZooKeeper cannot merge the data of standalone servers") {
+		t.Errorf("got %+v", flaws)
 	}
 }

@@ -53,8 +53,10 @@ type Deployment struct {
 	Backends []string
 	// Flaws can explain the damage that a situation shows.
 	Flaws []Flaw
-	// Steps says how to make an edit on running servers; by default InTurn. Price says what it costs. Both may be nil.
-	Steps, Price func(Edit) string
+	// Steps says how to make an edit on running servers. If it is nil, one node restarts after the other.
+	Steps func(Edit) string
+	// Prices says what a new line costs, by its key.
+	Prices map[string]string
 	// Backup says how to copy the data out of running servers, and RestorePage is the vendor's page on backups.
 	Backup, RestorePage string
 	// EndsWithPod is set if the data folder of a server is deleted with its pod, which each change of a manifest replaces.
@@ -78,17 +80,6 @@ func (d Deployment) Alarms() (all []string) {
 		}
 	}
 	return all
-}
-
-// StepsFor says how to make an edit on running servers.
-func (d Deployment) StepsFor(e Edit) string {
-	switch {
-	case d.EndsWithPod:
-		return "A new manifest replaces the pods, which deletes their data." + NoSteps(d.RestorePage)
-	case d.Steps == nil:
-		return InTurn
-	}
-	return d.Steps(e)
 }
 
 // A Cue brings about a situation. The zero value means that the system does not have it.

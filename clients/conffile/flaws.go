@@ -35,8 +35,8 @@ type Flaw struct {
 	// them before it advises them.
 	Fix  string
 	Omit Lines
-	// Remedy says what must change if no change of lines can be tried. Nothing tests it, so one that moves, joins or
-	// erases data gives no steps, and ends with NoSteps.
+	// Remedy says what must change if no change of lines can be tried. It ends with NoSteps, unless a test in
+	// internal/tests/deployments follows its steps on servers that hold data.
 	Remedy string
 }
 
@@ -47,11 +47,8 @@ type Edit struct {
 	Omit  Lines
 }
 
-// IsZero reports whether the edit changes nothing.
-func (e Edit) IsZero() bool { return len(e.Lines)+len(e.Omit) == 0 }
-
-// InTurn are the steps for an edit that takes effect only when a server starts.
-const InTurn = "Change one node at a time, the leader last: edit its files, restart it, and wait until it has caught up."
+// FromContainer ends the steps of a backup that copies files. Unlike docker cp, tar also reads a tmpfs.
+const FromContainer = " For a container or a pod, run “tar -cf - FOLDER” through “docker exec” or “kubectl exec”, and save its output."
 
 // NoSteps returns the end of an advice that faultline cannot try on servers with data. page is one of the vendor.
 func NoSteps(page string) string {

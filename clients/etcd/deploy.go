@@ -212,8 +212,6 @@ func usualDeployment() conffile.Deployment {
 		Full:    conffile.Cue{Fault: "admin:" + deployed.FillTask, Lines: lowQuota, Repair: "compacts, defragments and disarms the alarm"},
 		Key:     func(line string) string { return strings.TrimLeft(strings.SplitN(line, "=", 2)[0], "-") },
 		Flaws:   signs(),
-
-		Backup:      "First back up each running member with “etcdctl snapshot save FILE”, and keep the files on another machine.",
-		RestorePage: restorePage,
+		Backup:  backup, RestorePage: restorePage,
 	}
 }

@@ -12,6 +12,10 @@ import (
 
 const forceNew = "force-new-cluster"
 
+// backup goes through the network, since etcd's images have neither a shell nor tar.
+const backup = "First take a snapshot of the running cluster: run “etcdctl --endpoints URL snapshot save FILE” for each member, " +
+	"on a machine that is no member. “etcdutl snapshot restore FILE” makes a data folder from a snapshot."
+
 // signs returns the flaws that the logs show.
 func signs() []conffile.Flaw {
 	starts := []conffile.Damage{conffile.NoStart}
@@ -23,7 +27,7 @@ func signs() []conffile.Flaw {
 		{
 			Name: "other-release", Harms: starts, Sign: `flag provided but not defined: (-[\w-]+)`,
 			Text:   "This release of etcd does not have the flag -$1.",
-			Remedy: "Remove the flag before you upgrade, or test your own release with --version.",
+			Remedy: "The files must do without it before you upgrade. --version tests your own release." + conffile.NoSteps(flagsPage),
 		},
 	}
 }
@@ -118,16 +122,14 @@ func (d *deployment) flawsOfSettings() (all []conffile.Flaw) {
 			Text: fmt.Sprintf("With %s, a member removes all others from its cluster at each start. The flag is meant for one restore.", forced.Places()),
 		})
 	}
-	for _, p := range d.programs[:1] {
-		variables := p.In(conffile.Environment)
-		twice := p.In(conffile.Arguments).Where(func(l conffile.Line) bool { return len(variables.Named(l.Key)) > 0 })
-		if len(twice) > 0 {
-			all = append(all, conffile.Flaw{
-				Name: "flag-and-variable", Harms: []conffile.Damage{conffile.NoStart}, Omit: twice,
-				Text: fmt.Sprintf("Since 3.4, etcd refuses a flag beside its variable, even with the same value. The files set variables for %s.",
-					twice.Places()),
-			})
-		}
+	variables := d.programs[0].In(conffile.Environment)
+	twice := d.programs[0].In(conffile.Arguments).Where(func(l conffile.Line) bool { return len(variables.Named(l.Key)) > 0 })
+	if len(twice) > 0 {
+		all = append(all, conffile.Flaw{
+			Name: "flag-and-variable", Harms: []conffile.Damage{conffile.NoStart}, Omit: twice,
+			Text: fmt.Sprintf("Since 3.4, etcd refuses a flag beside its variable, even with the same value. The files set variables for %s.",
+				twice.Places()),
+		})
 	}
 	slow := deployed.Gather(d.programs, "election-timeout").Where(func(l conffile.Line) bool {
 		return conffile.Lines{l}.Number(l.Key, 0) > usualElection

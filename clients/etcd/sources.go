@@ -6,6 +6,7 @@ import "github.com/faultline-dev/faultline/options"
 const (
 	guaranteesPage = "https://etcd.io/docs/v3.6/learning/api_guarantees/"
 	unsafePage     = "https://etcd.io/docs/v3.6/op-guide/configuration/#unsafe-features"
+	flagsPage      = "https://etcd.io/docs/v3.6/op-guide/configuration/"
 	membersPage    = "https://etcd.io/docs/v3.6/op-guide/runtime-configuration/"
 	restorePage    = "https://etcd.io/docs/v3.6/op-guide/recovery/"
 	locksPage      = "https://etcd.io/docs/v3.6/learning/why/#notes-on-the-usage-of-lock-and-lease"

@@ -383,9 +383,7 @@ func usualDeployment() conffile.Deployment {
 		Key:       keyOf,
 		Flaws:     signs(),
 		Steps:     rollout{config: "CONFIG"}.steps,
-		Price:     price,
-
-		Backup:      "First back up each running server with “redis-cli --rdb FILE”, and keep the files on another machine.",
-		RestorePage: restorePage,
+		Prices:    prices(),
+		Backup:    backup, RestorePage: restorePage,
 	}
 }

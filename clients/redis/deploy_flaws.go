@@ -23,7 +23,7 @@ func signs() []conffile.Flaw {
 		{
 			Name: "acl", Harms: stopsFailover(), Sign: `ACL LOG: the (\w+) has denied the (\w+) (\S+) to the user (\S+)`,
 			Text:   "A $1 has denied the $2 $3 to the user $4, as its ACL LOG tells. Replicas and sentinels need that.",
-			Remedy: "Allow it with ACL SETUSER on each running node, and then in the file.",
+			Remedy: "The user needs that permission on each node." + joinErases(),
 		},
 		{
 			Name: "unknown-command-in-log", Harms: conffile.Damages(), Sign: `Unknown command '(\w+)' reading the append only file`,
@@ -261,6 +261,18 @@ func (d *deployment) flawsOfSentinels(all *flaws) {
 	patient.Harms, patient.Fix = []conffile.Damage{conffile.LongOutage}, downAfter+" "+d.name+" 5000" // as in the tutorial of Sentinel
 }
 
+// resetSentinels follows the section on removing sentinels in Redis's manual. A reset sentinel learns the replicas from the primary.
+const resetSentinels = "While the primary is up, send “SENTINEL RESET *” to one sentinel after the other, and wait at least 30 s after each. " +
+	"Then check that “SENTINEL MASTER NAME” shows the right num-other-sentinels on each."
+
+// isRetired reports whether no sentinel runs at the address in a line with knownSentinel.
+func (d *deployment) isRetired(l conffile.Line) bool {
+	return !slices.ContainsFunc(d.nodes, func(n node) bool {
+		isThere := d.areOne() || d.machines().Owner(word(l, 1)) == n.Machine
+		return isThere && n.watcher != nil && word(l, 2) == strconv.Itoa(portOf(n.watcher))
+	})
+}
+
 // flawsOfQuorum counts the sentinels that outlive the primary's machine. A fail-over needs the quorum, and a majority of
 // all sentinels that one has ever seen.
 func (d *deployment) flawsOfQuorum(all *flaws) {
@@ -272,11 +284,11 @@ func (d *deployment) flawsOfQuorum(all *flaws) {
 	line := conffile.Lines{lineOf(watchers[0], monitor)}
 	switch majority := known/2 + 1; {
 	case left < majority && known > len(watchers):
-		all.add("old-sentinels", watchers[0].Settings.Named(knownSentinel), "The sentinels still count those in %s. A fail-over needs %d of these %d, but "+
-			"only %d are left.", majority, known, left).Remedy = "Send SENTINEL RESET * to one sentinel after the other."
+		all.add("old-sentinels", watchers[0].Settings.Named(knownSentinel).Where(d.isRetired), "The sentinels still count %s, but no such "+
+			"sentinel runs. A fail-over needs %d votes of %d, and only %d are left.", majority, known, left).Remedy = resetSentinels
 	case left < majority:
 		all.add("too-few-sentinels", line, "Whatever the quorum in %s is, a fail-over needs a majority of the sentinels. Without the primary's machine, "+
-			"%d of %d are left.", left, known).Remedy = "Add a sentinel on a third machine."
+			"%d of %d are left.", left, known).Remedy = "They need a further sentinel on a third machine." + conffile.NoSteps(sentinelsPage)
 	case left < numberOf(line, monitor, 0):
 		words := wordsOf(line[0].Value)
 		all.add("quorum", line, "With %s, more sentinels must agree than the %d that are left without the primary's machine.", left).Fix = fmt.Sprint(monitor, " ", strings.Join(words[:3], " "), " ", majority)

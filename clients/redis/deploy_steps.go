@@ -16,6 +16,11 @@ import (
 // This file says how to change the settings of running servers, and does so in an experiment. See Redis's pages on
 // persistence, and on reconfiguring Sentinel at runtime.
 
+// backup needs no SYNC, unlike redis-cli --rdb, so it also works for a replica that cannot reach its primary.
+const backup = "First back up each running server: send BGSAVE, wait until INFO persistence shows rdb_bgsave_in_progress:0 and " +
+	"rdb_last_bgsave_status:ok, and copy its data folder to another machine." + conffile.FromContainer +
+	" To restore the copy, start a single server on it, with your dbfilename and “appendonly no”."
+
 // A rollout changes the settings of a deployment.
 type rollout struct {
 	// config is the name under which the servers know the command CONFIG. It is "" if they lack it.
@@ -56,7 +61,7 @@ func (r rollout) steps(e conffile.Edit) string {
 	case r.config == "" && startsLog(e):
 		return danger + "Stop the writes, send BGREWRITEAOF to each server, and " + rewrite + ". " + inTurn
 	case r.config == "", e.Lines == nil:
-		return inTurn
+		return "Stop the writes. " + inTurn
 	}
 	var commands []string
 	for _, l := range linesIn(e) {
@@ -70,16 +75,16 @@ func (r rollout) steps(e conffile.Edit) string {
 	if isForSentinel(linesIn(e)[0]) {
 		who = sentinel
 	}
-	text := fmt.Sprintf("First send %s to each running %s", strings.Join(commands, " and "), who)
+	text := fmt.Sprintf("Send %s to each running %s", strings.Join(commands, " and "), who)
 	if startsLog(e) {
 		return danger + text + ", and " + rewrite + ". Only then change the files."
 	}
 	return text + ", so that none needs a restart."
 }
 
-// price implements conffile.Deployment.Price.
-func price(e conffile.Edit) string {
-	prices := map[string]string{
+// prices returns conffile.Deployment.Prices.
+func prices() map[string]string {
+	return map[string]string{
 		"appendfsync":      "Each write then waits for the disk, which adds about a millisecond on an SSD, and far more on a network disk.",
 		minReplicas:        "A primary then refuses writes while too few replicas follow it, also right after a fail-over.",
 		"maxmemory-policy": "A full server then refuses writes.",
@@ -87,13 +92,6 @@ func price(e conffile.Edit) string {
 		downAfter:          "A pause of the primary that lasts this long then causes a fail-over.",
 		timeoutOfNodes:     "A pause of a primary that lasts this long then causes a fail-over.",
 	}
-	var all []string
-	for _, l := range linesIn(e) {
-		if prices[l.Key] != "" {
-			all = append(all, prices[l.Key])
-		}
-	}
-	return strings.Join(all, " ")
 }
 
 // amend implements clients.System.Config.Amend.

@@ -15,6 +15,7 @@ const (
 	appendOnlyPage       = managementPages + "persistence/#how-durable-is-the-append-only-file"
 	snapshotsPage        = managementPages + "persistence/#snapshotting"
 	restorePage          = managementPages + "persistence/#backing-up-redis-data"
+	sentinelsPage        = managementPages + "sentinel/#adding-or-removing-sentinels"
 	scalingPage          = managementPages + "scaling/"
 	latencyPage          = managementPages + "optimization/latency/"
 	slowSyncPage         = latencyPage + "#latency-due-to-aof-and-disk-io"

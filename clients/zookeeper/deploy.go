@@ -185,8 +185,6 @@ func usualDeployment() conffile.Deployment {
 		Options: map[string]string{"reads": readQuorum, "timeout": "3s", "hold": "2s", "contention": "2"},
 		Key:     func(line string) string { return parsed(conffile.Line{Text: line}).Key },
 		Flaws:   signs(),
-
-		Backup:      "First back up each running server: copy the folders version-2 in its dataDir and dataLogDir to another machine.",
-		RestorePage: restorePage,
+		Backup:  backup, RestorePage: restorePage,
 	}
 }

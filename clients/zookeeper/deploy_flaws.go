@@ -11,6 +11,10 @@ import (
 
 // This file has what can be wrong in an operator's files. See ZooKeeper's Administrator's Guide, and QuorumPeerConfig.java.
 
+// backup is the first step of each advice.
+const backup = "First back up each running server: copy the folders version-2 in its dataDir and dataLogDir to another machine." +
+	conffile.FromContainer + " To restore the copy, start a standalone server on it."
+
 // signs returns the flaws that the logs show.
 func signs() []conffile.Flaw {
 	starts := []conffile.Damage{conffile.NoStart}
@@ -25,7 +29,7 @@ func signs() []conffile.Flaw {
 		},
 		{
 			Name: "heap", Harms: conffile.Damages(), Sign: `OutOfMemoryError|Too small maximum heap`,
-			Text: "A server has run out of memory.", Remedy: "Raise -Xmx.",
+			Text: "A server has run out of memory.", Remedy: "The servers need a higher -Xmx." + conffile.NoSteps(restorePage),
 		},
 	}
 }
@@ -54,9 +58,20 @@ func (d *deployment) noteFlaws(about *conffile.Deployment) {
 const unmergeable = "Do not only correct the files: servers that have not been one ensemble can hold different data, " +
 	"and ZooKeeper cannot merge these. Joining the servers would lose data."
 
+// joinStandalones starts the kept server with a bare majority, since a majority of empty servers would elect one of their own.
+const joinStandalones = "ZooKeeper cannot merge the data of standalone servers, so choose the one server whose data you keep. " +
+	"Stop all servers, and empty the folders version-2 of the others. Give each server a myid of its own, and one line server.N for each " +
+	"server. Start the kept server, and only as many others as a majority needs. Wait until srvr shows “Mode: leader” on the kept server, " +
+	"and then start the rest. The data of the others are then only in your backups."
+
 func (d *deployment) flawsOfLists() (all []conffile.Flaw) {
 	if len(d.servers) == 1 {
 		return nil
+	}
+	// Nobody chooses the order in which pods and services start, so the steps are only for machines.
+	if !slices.ContainsFunc(d.servers, func(s server) bool { return len(peersIn(s.Program)) > 0 || s.Pod != nil }) {
+		const text = "No server lists another one, so each runs standalone and keeps its own data."
+		return []conffile.Flaw{{Name: "standalone", Harms: conffile.Damages(), Text: text, Remedy: joinStandalones}}
 	}
 	add := func(name, text string) {
 		all = append(all, conffile.Flaw{Name: name, Harms: conffile.Damages(), Text: text, Remedy: unmergeable + conffile.NoSteps(membersPage)})

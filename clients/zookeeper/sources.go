@@ -9,7 +9,7 @@ const (
 	consistencyPage = manualPages + "zookeeperInternals.html#sc_consistency"
 	unsafePage      = manualPages + "zookeeperAdmin.html#Unsafe+Options"
 	membersPage     = manualPages + "zookeeperReconfig.html"
-	restorePage     = manualPages + "zookeeperSnapshotAndRestore.html"
+	restorePage     = manualPages + "zookeeperAdmin.html#sc_dataFileManagement"
 	sessionsPage    = manualPages + "zookeeperProgrammers.html#ch_zkSessions"
 )
 

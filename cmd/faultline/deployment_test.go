@@ -55,7 +55,7 @@ func TestIntegrationDeployment(t *testing.T) {
 	}
 	out := suite(1)
 	for _, want := range []string{
-		"First send “CONFIG SET appendfsync always” to each running server",
+		"Send “CONFIG SET appendfsync always” to each running server",
 		"Change redis.conf:4 “appendfsync no” to “appendfsync always”. That prevents it.", "all 100 keys were left",
 	} {
 		if !strings.Contains(out, want) {

@@ -50,7 +50,7 @@ func (c CaseSummary) advise(ctx context.Context, lab examine.Lab, limits deploym
 	}
 	from := runner.Outcome{Results: o.Results, Folder: o.Folder}
 	own := c.Expect.acceptance
-	failed := deployment.Case{Situation: c.Name, Judge: own.situation.Judge, Rehearse: own.situation.Rehearse, Job: j, From: from, Known: own.known}
+	failed := deployment.Case{Judge: own.situation.Judge, Rehearse: own.situation.Rehearse, Job: j, From: from, Known: own.known}
 	record, err := deployment.Advise(ctx, lab, failed, limits)
 	if err != nil {
 		return err

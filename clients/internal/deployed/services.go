@@ -38,7 +38,11 @@ func FlawsOf(services []clients.Service, kind Kind, deploy func(*Input) (clients
 	}
 	flaws := slices.DeleteFunc(system.Config.Deployment.Flaws, func(f conffile.Flaw) bool { return f.Name == volatileFolder })
 	for i, f := range flaws {
-		flaws[i] = withoutExperiment(f)
+		// A service can only get further arguments, so no experiment can test these edits.
+		if len(f.Omit) > 0 || secrets.StandIns(f.Fix) != nil || strings.HasPrefix(f.Fix, "sentinel ") {
+			flaws[i].Fix, flaws[i].Omit = "", nil
+			flaws[i].Remedy = "No experiment can make this change in your services." + conffile.NoSteps(system.Config.Deployment.RestorePage)
+		}
 	}
 	return flaws
 }
@@ -55,18 +59,4 @@ func (in *Input) startOf(service clients.Service, node string) (s Start, isKnown
 	}
 	err := follow(&s, in.kind.Programs)
 	return s, err == nil && s.Program != ""
-}
-
-// withoutExperiment turns an edit into a remedy, unless a service can get it as further arguments.
-func withoutExperiment(f conffile.Flaw) conffile.Flaw {
-	switch {
-	case len(f.Omit) > 0:
-		f.Remedy = "Remove " + f.Omit.Places() + " on each node."
-	case secrets.StandIns(f.Fix) != nil, strings.HasPrefix(f.Fix, "sentinel "):
-		f.Remedy = "Give each node “" + strings.ReplaceAll(f.Fix, ";", "” and “") + "”."
-	default:
-		return f
-	}
-	f.Fix, f.Omit = "", nil
-	return f
 }

@@ -24,7 +24,6 @@ import (
 
 // A Case is the run of a situation that has shown a new risk, or in which the servers did not start.
 type Case struct {
-	Situation string
 	// Judge and Rehearse are the methods of the Situation.
 	Judge    func(r rundir.Results, folder string) Row
 	Rehearse func(context.Context, spec.Parts, conffile.Edit) error
@@ -65,14 +64,16 @@ func Advise(ctx context.Context, lab examine.Lab, c Case, limits Limits) (_ exam
 	limited, cancel := context.WithDeadline(ctx, a.bench.Until)
 	defer cancel()
 	err = a.experiment(limited)
+	record := examine.Record{From: filepath.Base(c.From.Folder), Trials: []examine.Attempt{}}
 	if errors.Is(err, clients.ErrUnchanged) {
-		return untriedRecord(c, *a.system.Config.Deployment, a.tried[len(a.tried)-1].Lines), nil
+		record.Summary.Advice = "Faultline cannot change the settings of these services, so it has not tested " + quoted(a.tried[len(a.tried)-1].Lines) +
+			". Put that into a copy of your Compose file or your image, and run the suite with the copy." + conffile.NoSteps(a.system.Config.Deployment.RestorePage)
+		return record, nil
 	}
 	if err != nil && limited.Err() == nil {
 		return examine.Record{}, err
 	}
-	record := examine.Record{From: filepath.Base(c.From.Folder), Trials: []examine.Attempt{}, Rate: a.rate.Recurrence, Needs: a.needs}
-	record.Summary = a.conclude()
+	record.Rate, record.Needs, record.Summary = a.rate.Recurrence, a.needs, a.conclude()
 	return record, nil
 }
 
@@ -101,11 +102,9 @@ type trial struct {
 	// label names the rows of its runs, and counts says how often these have shown the damage.
 	label  string
 	counts findings.Recurrence
-	// rehearsed is the result of following its steps. It is errUnfinished until there is one.
+	// rehearsed is the result of following its steps.
 	rehearsed error
 }
-
-var errUnfinished = errors.New("--shrink left no time for that")
 
 func newAdviser(lab examine.Lab, c Case, limits Limits, runs string) *adviser {
 	a := &adviser{Case: c, measured: map[string]Row{}, rows: map[string][]Row{}, damage: conffile.NoStart}
@@ -170,7 +169,7 @@ func (a *adviser) experiment(ctx context.Context) error {
 			return err
 		}
 	}
-	if remediesOf(a.worst()) != "" { // the cause is known, and no line is to blame
+	if remediesOf(a.worst(), *a.system.Config.Deployment) != "" { // the cause is known, and no line is to blame
 		return nil
 	}
 	if err := a.bench.Run(ctx, a.rate); err != nil || a.rate.Hits() == 0 {
@@ -200,7 +199,7 @@ func (a *adviser) try(ctx context.Context, e conffile.Edit) error {
 
 func (a *adviser) follow(ctx context.Context, t *trial) {
 	if t.rehearsed = a.Rehearse(ctx, a.bench.Parts, t.Edit); t.rehearsed != nil && ctx.Err() != nil {
-		t.rehearsed = errUnfinished
+		t.rehearsed = errUnrehearsed
 	}
 }
 
@@ -268,7 +267,7 @@ func (a *adviser) limits(t *trial) bool {
 // harmOf says why an edit that helps must not be advised, or returns "". It must neither cost the data of running servers,
 // nor keep the servers from taking writes where they took some before.
 func (a *adviser) harmOf(t *trial) string {
-	if t.rehearsed != nil && !errors.Is(t.rehearsed, errUnfinished) && !errors.Is(t.rehearsed, errNoData) {
+	if t.rehearsed != nil && !errors.Is(t.rehearsed, errUnrehearsed) {
 		return t.rehearsed.Error()
 	}
 	stopsWrites := func(row Row) bool { return row.Has(conffile.NoFailover) || row.Has(conffile.LongOutage) }

@@ -2,6 +2,7 @@ package deployment
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -87,7 +88,7 @@ func advice(t *testing.T, blames string, loses func(settings string) int, rehear
 		return row
 	}
 	rehearse := func(context.Context, spec.Parts, conffile.Edit) error { return rehearsed }
-	c := Case{Situation: "a power cut", Judge: judge, Rehearse: rehearse, Job: j, From: from}
+	c := Case{Judge: judge, Rehearse: rehearse, Job: j, From: from}
 	record, err := Advise(t.Context(), lab, c, Limits{Time: time.Hour, AtOnce: 2})
 	if err != nil {
 		t.Fatal(err)
@@ -107,7 +108,7 @@ func withLine(line string, with, without int) func(string) int {
 }
 
 func TestAnEditWhoseStepsLoseDataIsNotAdvised(t *testing.T) {
-	got := advice(t, documented, withLine("always", 0, 100), lossError{left: 0})
+	got := advice(t, documented, withLine("always", 0, 100), errors.New("following its steps on running servers left only 0 of 100 keys"))
 	if strings.Contains(got, "That prevents it") || !strings.Contains(got, "does not advise that: following its steps on running servers left only 0 of 100 keys") {
 		t.Errorf("got %q", got)
 	}
@@ -120,7 +121,7 @@ func TestOnlyWhatExperimentsHaveShownIsAdvised(t *testing.T) {
 		want   []string
 	}{
 		"the fix prevents it": {documented, withLine("always", 0, 100), []string{
-			"First send “CONFIG SET appendfsync always” to each running server",
+			"First back up each running server", "Send “CONFIG SET appendfsync always” to each running server",
 			"Change redis.conf:2 “appendfsync everysec” to “appendfsync always”. That prevents it.", "all 100 keys were left",
 			"Each write then waits for the disk", "Lost writes: nothing.",
 		}},
@@ -145,16 +146,27 @@ func TestOnlyWhatExperimentsHaveShownIsAdvised(t *testing.T) {
 	}
 }
 
-func TestStepsThatWereNotFollowedComeAfterABackup(t *testing.T) {
-	const backup = "First back up each running server with “redis-cli --rdb FILE”"
-	for _, rehearsed := range []error{errUnfinished, errNoData} {
-		if got := advice(t, documented, withLine("always", 0, 100), rehearsed); !strings.HasPrefix(got, backup) {
-			t.Errorf("%v: got %q", rehearsed, got)
-		}
+func TestStepsThatWereNotFollowedAreNotGiven(t *testing.T) {
+	got := advice(t, documented, withLine("always", 0, 100), errUnrehearsed)
+	if !strings.HasPrefix(got, "First back up each running server") || !strings.Contains(got, "no tested steps") || strings.Contains(got, "CONFIG SET") {
+		t.Errorf("got %q", got)
 	}
 	s := Situation{subject: Subject{About: conffile.Deployment{Backup: "Back up."}}}
 	if got := s.Untried([]Risk{{Flaws: []conffile.Flaw{{Remedy: "Add a member."}}}}); got != "Back up. Add a member." {
 		t.Errorf("a remedy: got %q", got)
+	}
+}
+
+// The servers of a rehearsal hold the same data, so it cannot show what is lost when servers join.
+func TestAnEditThatCanJoinServersGetsNoSteps(t *testing.T) {
+	about := conffile.Deployment{Backup: "Back up.", RestorePage: "https://vendor.example/restore", Key: strings.TrimSpace}
+	for damage, hasSteps := range map[conffile.Damage]bool{conffile.NoStart: false, conffile.LostRedundancy: false, conffile.LongOutage: true} {
+		a := &adviser{rate: &examine.Series{}, damage: damage}
+		a.system.Config.Deployment = &about
+		got := a.adviceFor(&trial{Edit: conffile.Edit{Lines: []string{"masterauth x"}}})
+		if !strings.HasPrefix(got, "Back up.") || strings.Contains(got, "keys were left") != hasSteps || strings.Contains(got, about.RestorePage) == hasSteps {
+			t.Errorf("%s: got %q", damage, got)
+		}
 	}
 }
 

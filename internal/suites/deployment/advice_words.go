@@ -1,7 +1,6 @@
 package deployment
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,13 +27,13 @@ func (a *adviser) conclude() (s experiments.Summary) {
 			rejected = append(rejected, fmt.Sprintf("It is better %s, but faultline does not advise that: %s.", labelOf(t.Edit), harm))
 		}
 	}
-	switch best := a.advised(); {
+	switch best, remedies := a.advised(), remediesOf(a.worst(), *a.system.Config.Deployment); {
 	case best != nil:
 		s.Advice = a.adviceFor(best)
 	case rejected != nil:
 		s.Advice = strings.Join(rejected, " ")
-	case remediesOf(a.worst()) != "":
-		s.Advice = afterBackup(*a.system.Config.Deployment, remediesOf(a.worst()))
+	case remedies != "":
+		s.Advice = remedies
 	case a.rate.Tries >= repeatsMax && a.rate.Hits() == 0:
 		s.Advice = "It did not show again, so no setting could be tested."
 	case a.isExhausted():
@@ -45,7 +44,7 @@ func (a *adviser) conclude() (s experiments.Summary) {
 	return s
 }
 
-// adviceFor gives the steps before the new lines, since a reader may stop at the first sentence.
+// adviceFor gives the backup and the steps before the new lines, since a reader may stop early.
 func (a *adviser) adviceFor(t *trial) string {
 	about := *a.system.Config.Deployment
 	effect := "That limits the loss, but does not prevent it."
@@ -54,28 +53,37 @@ func (a *adviser) adviceFor(t *trial) string {
 	}
 	written := t.Edit
 	written.Lines = asServicesNeed(a.system.Startup.Compose, t.Lines)
-	sentences := []string{about.StepsFor(t.Edit), describe(written, about), effect}
-	switch {
-	case about.EndsWithPod: // the rehearsal has kept the disks, so it says nothing about pods
-	case t.rehearsed == nil:
-		sentences = append(sentences, fmt.Sprintf("Faultline followed these steps on running servers, and restarted them: all %d keys were left.", rehearsalKeys))
-	case errors.Is(t.rehearsed, errUnfinished):
-		sentences = append(sentences, "Faultline has not followed these steps on running servers, since "+errUnfinished.Error()+".")
+	steps, evidence := a.stepsFor(t)
+	sentences := []string{about.Backup, steps, describe(written, about), effect + evidence}
+	for _, line := range t.Lines {
+		if price := about.Prices[about.Key(line)]; price != "" {
+			sentences = append(sentences, price)
+		}
 	}
-	if about.Price != nil {
-		sentences = append(sentences, about.Price(t.Edit))
-	}
-	advice := strings.TrimSpace(strings.Join(sentences, " "))
-	keepsDisks := !about.EndsWithPod && a.system.Startup.Compose == nil // a new container may get new volumes
-	if t.rehearsed == nil && keepsDisks {
-		return advice
-	}
-	return afterBackup(about, advice)
+	return strings.Join(sentences, " ")
 }
 
-// afterBackup puts a backup before an advice, since only a rehearsal shows that an advice keeps the data.
-func afterBackup(about conffile.Deployment, advice string) string {
-	return strings.TrimSpace(about.Backup + " " + advice)
+// stepsFor says how to make an edit on running servers, and how that was tested. Without such a test, it says why it gives no
+// steps. A rehearsal keeps the disks, and all its servers hold the same data.
+func (a *adviser) stepsFor(t *trial) (steps, evidence string) {
+	about := a.system.Config.Deployment
+	noSteps := conffile.NoSteps(about.RestorePage)
+	switch {
+	case about.EndsWithPod:
+		return "A new manifest replaces the pods, which deletes their data." + noSteps, ""
+	case a.damage == conffile.NoStart, a.damage == conffile.LostRedundancy:
+		return "This change can join servers that hold different data, and some of them then lose theirs." + noSteps, ""
+	case t.rehearsed != nil:
+		return "A server that restarts with other settings can lose its data." + noSteps, ""
+	case about.Steps != nil:
+		steps = about.Steps(t.Edit)
+	default:
+		steps = "Change one node at a time, the leader last: edit its files, restart it, and wait until it has caught up."
+	}
+	if a.system.Startup.Compose != nil {
+		steps = "A changed Compose file replaces the containers, so the data must be on named volumes. " + steps
+	}
+	return steps, fmt.Sprintf(" Faultline followed these steps on running servers, and restarted them: all %d keys were left.", rehearsalKeys)
 }
 
 // isExhausted reports whether the damage has shown in spite of each change that could be tried.
@@ -99,7 +107,7 @@ func (a *adviser) linesWords() string {
 
 // evidence returns a sentence with the counts and the figures of a series.
 func (a *adviser) evidence(condition, label string, counts findings.Recurrence) string {
-	text := fmt.Sprintf("%s, it shows in %s.", strings.ToUpper(condition[:1])+condition[1:], counts.Counts())
+	text := fmt.Sprintf("%s, it shows in %s.", phrase.Capital(condition), counts.Counts())
 	rows := a.rows[label]
 	if len(rows) == 0 {
 		return text

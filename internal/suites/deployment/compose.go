@@ -2,13 +2,10 @@ package deployment
 
 import (
 	"errors"
-	"path/filepath"
 	"slices"
 
 	"github.com/faultline-dev/faultline/clients"
-	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/internal/explain/examine"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/probes/health"
 	"github.com/faultline-dev/faultline/options"
@@ -39,12 +36,4 @@ func refusesLines(c Case, j job.Job, failed error) bool {
 	endsAtOnce := errors.Is(failed, cluster.ErrEnded) || errors.Is(failed, health.ErrExited)
 	startsWithout := c.From.Ops.Total > 0
 	return hasMore && (errors.Is(failed, clients.ErrUnchanged) || system.Startup.Compose != nil && endsAtOnce && startsWithout)
-}
-
-// untriedRecord returns the result of a case whose fix cannot be tried.
-func untriedRecord(c Case, about conffile.Deployment, fix []string) examine.Record {
-	record := examine.Record{From: filepath.Base(c.From.Folder), Trials: []examine.Attempt{}}
-	record.Summary.Advice = "Faultline cannot change the settings of these services, so it has not tested " + quoted(fix) +
-		". Put that into a copy of your Compose file or your image, and run the suite with the copy." + conffile.NoSteps(about.RestorePage)
-	return record
 }

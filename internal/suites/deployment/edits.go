@@ -7,6 +7,7 @@ import (
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/conffile"
+	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/run/spec"
 )
@@ -32,7 +33,7 @@ func editsFor(risks []Risk, about conffile.Deployment, documented []clients.Risk
 	all = append(all, conffile.Edit{Lines: linesOf(about, strings.Join(advised, ";"))})
 	var distinct []conffile.Edit
 	for _, e := range all {
-		if !e.IsZero() && !slices.ContainsFunc(distinct, func(other conffile.Edit) bool { return labelOf(other) == labelOf(e) }) {
+		if labelOf(e) != "" && !slices.ContainsFunc(distinct, func(other conffile.Edit) bool { return labelOf(other) == labelOf(e) }) {
 			distinct = append(distinct, e)
 		}
 	}
@@ -120,27 +121,16 @@ func quoted(lines []string) string {
 	return phrase.List(all)
 }
 
-// Untried returns advice for some risks that no experiment has tested, or "".
-func (s Situation) Untried(risks []Risk) string {
-	about := s.subject.About
-	if remedies := remediesOf(risks); remedies != "" {
-		return afterBackup(about, remedies)
-	}
-	edits := editsFor(risks, about, s.subject.Documented)
-	if edits == nil {
-		return ""
-	}
-	steps := afterBackup(about, about.StepsFor(edits[0]))
-	return fmt.Sprintf("This may help, but faultline has not tried it. %s %s", steps, describe(edits[0], about))
-}
+// Untried returns the advice for some risks that needs no experiment, or "".
+func (s Situation) Untried(risks []Risk) string { return remediesOf(risks, s.subject.About) }
 
-// remediesOf returns what the flaws of some risks advise, apart from changes that can be tried.
-func remediesOf(risks []Risk) string {
+// remediesOf returns what the flaws of some risks advise, apart from changes that can be tried. It begins with the backup.
+func remediesOf(risks []Risk, about conffile.Deployment) string {
 	var all []string
 	for _, risk := range risks {
 		for _, f := range risk.Flaws {
-			if f.Remedy != "" && !slices.Contains(all, f.Remedy) {
-				all = append(all, f.Remedy)
+			if f.Remedy != "" {
+				all = lists.AppendNew(all, about.Backup, f.Remedy)
 			}
 		}
 	}

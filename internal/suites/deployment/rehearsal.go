@@ -10,10 +10,10 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/cluster"
-	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/internal/base/wait"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
+	"github.com/faultline-dev/faultline/workloads/register"
 )
 
 // This file follows the steps of an advice on running servers that hold data. The new files can be safe for new servers,
@@ -22,15 +22,8 @@ import (
 // rehearsalKeys is enough to have some in each shard of a Cluster.
 const rehearsalKeys = 100
 
-// errNoData means that the servers take no writes with the user's files, so there is nothing to lose.
-var errNoData = errors.New("the servers take no writes")
-
-// A lossError says that the steps of an advice have lost data.
-type lossError struct{ left int }
-
-func (e lossError) Error() string {
-	return fmt.Sprintf("following its steps on running servers left only %d of %d keys", e.left, rehearsalKeys)
-}
+// errUnrehearsed means that the servers take no writes with the user's files, or that --shrink has left no time.
+var errUnrehearsed = errors.New("the steps were not followed")
 
 const (
 	// askTimeout limits one request, and askPause is the time between two.
@@ -38,12 +31,6 @@ const (
 	// stopGrace is how long a server may take to shut down. Redis waits ten seconds for its replicas.
 	stopGrace = 20 * time.Second
 )
-
-// registers is the part of a session that the register workload uses.
-type registers interface {
-	Read(ctx context.Context, key string) (history.Reply, error)
-	Write(ctx context.Context, key string, value any) (history.Reply, error)
-}
 
 // A rehearsal is one cluster whose files change from those of `before` to those of `after`.
 type rehearsal struct {
@@ -66,7 +53,7 @@ func (s Situation) Rehearse(ctx context.Context, parts spec.Parts, e conffile.Ed
 	}
 	defer func() { err = errors.Join(err, r.next.Down(ctx)) }()
 	if r.fill(ctx) != nil && ctx.Err() == nil {
-		return errNoData
+		return errUnrehearsed
 	}
 	if err := r.follow(ctx, e); err != nil {
 		return err
@@ -100,13 +87,13 @@ func (r *rehearsal) target(n cluster.Node) clients.Target {
 }
 
 // eachKey calls f for all keys in one session at a node.
-func (r *rehearsal) eachKey(ctx context.Context, n cluster.Node, f func(s registers, key string) error) error {
+func (r *rehearsal) eachKey(ctx context.Context, n cluster.Node, f func(s register.Store, key string) error) error {
 	session, err := r.before.System.Open(ctx, r.target(n))
 	if err != nil {
 		return err
 	}
 	defer session.Close()
-	store, ok := session.(registers)
+	store, ok := session.(register.Store)
 	if !ok {
 		return errors.New("the client has no registers")
 	}
@@ -118,10 +105,10 @@ func (r *rehearsal) eachKey(ctx context.Context, n cluster.Node, f func(s regist
 	return nil
 }
 
-// awaitAll waits until the nodes are ready. Those that the edit is to repair may never be, so that is no error.
-func (r *rehearsal) awaitAll(ctx context.Context) {
+// await waits until some nodes are ready. Those that the edit is to repair may never be, so that is no error.
+func (r *rehearsal) await(ctx context.Context, nodes ...cluster.Node) {
 	_ = r.retry(ctx, func(ctx context.Context) (err error) {
-		for _, n := range cluster.Serving(r.running) {
+		for _, n := range nodes {
 			err = errors.Join(err, r.before.System.Ready(ctx, r.target(n)))
 		}
 		return err
@@ -137,9 +124,9 @@ func (r *rehearsal) fill(ctx context.Context) error {
 			return err
 		}
 	}
-	r.awaitAll(ctx)
+	r.await(ctx, cluster.Serving(r.running)...)
 	return r.retry(ctx, func(ctx context.Context) error {
-		return r.eachKey(ctx, cluster.Serving(r.running)[0], func(s registers, key string) error {
+		return r.eachKey(ctx, cluster.Serving(r.running)[0], func(s register.Store, key string) error {
 			_, err := s.Write(ctx, key, int64(1))
 			return err
 		})
@@ -159,11 +146,15 @@ func (r *rehearsal) follow(ctx context.Context, e conffile.Edit) error {
 		first := 1 + slices.IndexFunc(nodes, func(n cluster.Node) bool { return n.Name == leader })
 		nodes = slices.Concat(nodes[first:], nodes[:first])
 	}
+	revealed := conffile.Edit{Omit: e.Omit}
+	for _, line := range e.Lines {
+		revealed.Lines = append(revealed.Lines, system.File.Secrets.Reveal(line))
+	}
 	for _, n := range nodes {
 		if system.Config.Amend == nil {
 			break
 		}
-		if err := r.retry(ctx, func(ctx context.Context) error { return system.Config.Amend(ctx, r.target(n), r.revealed(e)) }); err != nil {
+		if err := r.retry(ctx, func(ctx context.Context) error { return system.Config.Amend(ctx, r.target(n), revealed) }); err != nil {
 			return r.before.System.File.Secrets.Error(fmt.Errorf("%s has refused the change: %w", n.Name, err))
 		}
 	}
@@ -172,19 +163,10 @@ func (r *rehearsal) follow(ctx context.Context, e conffile.Edit) error {
 			return err
 		}
 		if !n.Backend {
-			_ = r.retry(ctx, func(ctx context.Context) error { return system.Ready(ctx, r.target(n)) }) // see awaitAll
+			r.await(ctx, n)
 		}
 	}
 	return ctx.Err()
-}
-
-// revealed returns an edit with the real values in the place of their stand-ins.
-func (r *rehearsal) revealed(e conffile.Edit) conffile.Edit {
-	e.Lines = slices.Clone(e.Lines)
-	for i, line := range e.Lines {
-		e.Lines[i] = r.before.System.File.Secrets.Reveal(line)
-	}
-	return e
 }
 
 // check reads all keys through each node.
@@ -193,7 +175,7 @@ func (r *rehearsal) check(ctx context.Context) error {
 		left := 0
 		err := r.retry(ctx, func(ctx context.Context) error {
 			left = 0
-			return r.eachKey(ctx, n, func(s registers, key string) error {
+			return r.eachKey(ctx, n, func(s register.Store, key string) error {
 				reply, err := s.Read(ctx, key)
 				if reply.Value != nil {
 					left++
@@ -205,7 +187,7 @@ func (r *rehearsal) check(ctx context.Context) error {
 			return r.before.System.File.Secrets.Error(fmt.Errorf("%s does not answer after its steps: %w", n.Name, err))
 		}
 		if left < rehearsalKeys {
-			return lossError{left}
+			return fmt.Errorf("following its steps on running servers left only %d of %d keys", left, rehearsalKeys)
 		}
 	}
 	return nil
