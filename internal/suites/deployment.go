@@ -47,7 +47,7 @@ func (e Expect) judged(o Outcome) Outcome {
 	case o.row.Has(conffile.NoStart),
 		len(e.acceptance.known.New(o.row.Risks...)) > 0 && (o.Error == "" || o.Results.Verdict == checker.Invalid):
 		o.State = Unexpected
-	case o.Error != "":
+	case o.Error != "" && (o.row.Suspected == nil || !o.Results.Overloaded()):
 		o.State = Untested
 	case o.row.Doubt != "":
 		o.State = Undecided
@@ -85,7 +85,7 @@ func (s Suite) neverServes(o Outcome) bool {
 	if s.survey == nil || s.Cases[o.Case].Name != deployment.Calm {
 		return o.row.Has(conffile.NoStart)
 	}
-	return o.State == Untested || o.row.Has(conffile.NoStart) || !o.State.Allowed() && o.row.Outage.Ending == deployment.Never
+	return o.Error != "" && o.Results.Ops.Total == 0 || o.State == Untested || o.row.Has(conffile.NoStart) || !o.State.Allowed() && o.row.Outage.Ending == deployment.Never
 }
 
 // Tolerance is what an operator accepts in a deployment.
@@ -156,7 +156,7 @@ func subjectOf(ctx context.Context, lab faultline.Lab, t faultline.Test, dry boo
 		return s, "", badinput.Errorf("%s: the images and commands of the services are not those of Redis, ZooKeeper or etcd", t.System)
 	}
 	s = deployment.Subject{Test: t, About: *system.Config.Deployment, Servers: j.Record().Serving(), Workloads: deployment.Workloads()}
-	s.Documented, s.Release = system.Guide.Risks, j.Test().Version
+	s.Release = j.Test().Version
 	switch s.Services = system.Services(); {
 	case system.Startup.Compose == nil:
 		s.Failover = system.Leader.Failover(values)

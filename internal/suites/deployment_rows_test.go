@@ -81,3 +81,20 @@ func TestAValidRunWithoutAFailoverFailsItsRow(t *testing.T) {
 		}
 	}
 }
+
+func TestASlowStartOnAnOverloadedMachineHasNoVerdict(t *testing.T) {
+	calm := deployment.Subject{Servers: []string{"n1"}}.Situations()[0]
+	s := Suite{survey: &survey{situations: []deployment.Situation{calm}}}
+	s.Cases = []Case{{Name: calm.Name, Of: 1, Need: 1, Expect: Expect{acceptance: &acceptance{situation: calm}}}}
+	m := Sum(s, Execute(t.Context(), s, Options{Now: time.Now, Run: func(context.Context, faultline.Test) (faultline.Run, error) {
+		err := errors.New("the nodes did not respond within 55s")
+		results := rundir.Results{Verdict: checker.Unknown, Error: err.Error(), Load: &rundir.Load{Overloaded: true}}
+		return faultline.Run{Folder: t.TempDir(), Results: results}, err
+	}}))
+	if row := m.Report().Situations[0]; m.State() != Undecided || !strings.Contains(strings.Join(row.Notes, " "), "the machine was overloaded") {
+		t.Errorf("got %v with %+v", m.State(), row)
+	}
+	if err := errors.Join(m.WriteText(io.Discard), m.WriteHTML(io.Discard), WriteJUnit(io.Discard, m)); err != nil {
+		t.Error(err)
+	}
+}

@@ -16,3 +16,10 @@ func TestRealRunRecordsTheLoad(t *testing.T) {
 		t.Errorf("test.json has %+v, and the results %+v; %v", stored.Load, res.Load, err)
 	}
 }
+
+func TestAFailedStartRecordsTheLoad(t *testing.T) {
+	t.Parallel()
+	if res, _, err := inVirtualTime(t, &memory{mute: true}, nil); err == nil || res.Load == nil {
+		t.Errorf("got the load %+v, and the error %v", res.Load, err)
+	}
+}

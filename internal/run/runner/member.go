@@ -91,7 +91,7 @@ func (m *member) beginRecording(ctx context.Context, first *recording) (_ mainPh
 	phase.run, phase.main = workloads.WithClock(ctx, clock), workloads.WithClock(mainCtx, clock)
 	m.recording.recordEarlier()
 	m.team.prepare()
-	endLoad := m.recording.measureLoad()
+	endLoad := m.test.measureLoad(m.settings.Rate > 0)
 	stopFlushing := m.recording.flush(ctx, cancel)
 	return phase, func(failed bool) error {
 		defer cancel()

@@ -30,7 +30,6 @@ type recording struct {
 	folder  *rundir.Folder      // nil keeps the history in memory
 	earlier []history.Event     // with which the history begins
 	began   func(time.Duration) // Test.Began; may be nil
-	hasRate bool                // the clients have a limit on their rate
 	logs    logNeeds
 
 	// update shows the progress.
@@ -55,7 +54,7 @@ func newRecording(m *member, ofNodes *problems) *recording {
 	s, l := &m.settings, &m.learned
 	return &recording{
 		Site: s.Site, folder: s.Folder, earlier: slices.Concat(l.required.History, l.start.Earlier),
-		began: m.test.Began, hasRate: s.Rate > 0, update: m.progress.update, ofNodes: ofNodes,
+		began: m.test.Began, update: m.progress.update, ofNodes: ofNodes,
 		logs: logNeeds{
 			source: m.logSource(), areReplaced: l.required.Logs != nil,
 			hasPaths: len(m.record().Paths) > 0, hasRisks: len(s.Risks) > 0,

@@ -69,7 +69,10 @@ func Execute(ctx context.Context, t Test) ([]Result, error) {
 // startCluster starts the nodes, lets each workload learn about them, and fixes the settings.
 func (r *run) startCluster(ctx context.Context) error {
 	defer r.fixSettings()
-	if err := r.startNodes(ctx); err != nil {
+	endLoad := r.test.measureLoad(true)
+	err := r.startNodes(ctx)
+	if load := endLoad(); err != nil { // the load may explain the error
+		r.first().observed.load = load
 		return err
 	}
 	r.yieldToExperiments()

@@ -56,43 +56,44 @@ func (t testimony) confirms(f conffile.Flaw) (_ conffile.Flaw, ok bool) {
 
 // explain gives each risk the flaws that can have caused it. A loss that the vendor documents has its cause already.
 func (j *judgement) explain(read func() testimony) {
-	if len(j.row.Risks)+len(j.row.Suspected) == 0 {
+	if len(j.row.Risks) == 0 {
 		return
 	}
 	told := read()
-	for _, risks := range [][]Risk{j.row.Risks, j.row.Suspected} {
-		for i, risk := range risks {
-			for _, f := range j.subject.About.Flaws {
-				fits := slices.Contains(f.Situations, j.Name) || f.Situations == nil && (risk.Cause == "" || risk.Damage != conffile.LostData)
-				if !fits || !slices.Contains(f.Harms, risk.Damage) {
-					continue
-				}
-				f, isConfirmed := told.confirms(f)
-				if named := j.linesWith(f.Text); f.Sign != "" && len(named) > 0 {
-					f.Text += " See " + named.Places() + "."
-				}
-				if isConfirmed {
-					risks[i].Flaws = append(risks[i].Flaws, f)
-				}
+	for i, risk := range j.row.Risks {
+		for _, f := range j.subject.About.Flaws {
+			fits := slices.Contains(f.Situations, j.Name) || f.Situations == nil && (risk.Cause == "" || risk.Damage != conffile.LostData)
+			if !fits || !slices.Contains(f.Harms, risk.Damage) {
+				continue
+			}
+			f, isConfirmed := told.confirms(f)
+			if named := j.linesWith(f.Text); f.Sign != "" && len(named) > 0 {
+				f.Text += " See " + named.Places() + "."
+			}
+			if isConfirmed {
+				j.row.Risks[i].Flaws = append(j.row.Risks[i].Flaws, f)
 			}
 		}
 	}
+	j.excuseLoad()
 }
 
 // judgeStart adds the risk of nodes that have never served. Without a flaw or the nodes' own word, the machine may be to
 // blame, so the situation is only not tested.
 func (j *judgement) judgeStart(read func() testimony) {
 	message, log := firstOf(j.results.Error)
-	j.add(Risk{Damage: conffile.NoStart, Note: "The deployment does not work even without a fault: " + WithoutRemedies(message) + "."})
-	j.explain(read)
-	risk := &j.row.Risks[0]
-	if risk.Flaws == nil && log != "" {
-		risk.Note += " Its log ends with: " + log
+	isProved := evidence.BlamesNodes(j.results.Error)
+	note := "The deployment did not work even without a fault: " + WithoutRemedies(message) + "."
+	j.add(Risk{Damage: conffile.NoStart, Note: note, mayBeLoad: j.results.Overloaded() && !isProved})
+	if j.explain(read); j.row.Risks == nil || j.row.Risks[0].Flaws != nil {
+		return
 	}
-	if named := j.linesIn(j.results.Error); risk.Flaws == nil && named != nil {
-		risk.Flaws = []conffile.Flaw{{Text: "That message names " + named.Places() + "."}}
+	if log != "" {
+		j.row.Risks[0].Note += " Its log ends with: " + log
 	}
-	if risk.Flaws == nil && !evidence.BlamesNodes(j.results.Error) {
+	if named := j.linesIn(j.results.Error); named != nil {
+		j.row.Risks[0].Flaws = []conffile.Flaw{{Text: "That message names " + named.Places() + "."}}
+	} else if !isProved {
 		j.row.Risks, j.row.Suspected = nil, j.row.Risks
 	}
 }
@@ -116,11 +117,16 @@ func (j *judgement) linesWith(text string) conffile.Lines {
 	})
 }
 
-var nameInMessage = regexp.MustCompile(`[\w.-]+`)
+// nameInMessage matches a word, or a whole stand-in, since the server has not said the name in that.
+var nameInMessage = regexp.MustCompile(`\[hidden:[\w.-]+\]|[\w.-]+`)
+
+// routineLine matches the lines that a healthy server logs too. These name many settings.
+var routineLine = regexp.MustCompile(`(?m)^ .*(\b(INFO|DEBUG)\b|"level":"(info|debug)").*$`)
 
 // linesIn returns the user's lines whose settings a server's message names. A key that is one plain word must stand there
 // with its value.
 func (j *judgement) linesIn(message string) (named conffile.Lines) {
+	message = routineLine.ReplaceAllString(message, "")
 	var words []string
 	for _, word := range nameInMessage.FindAllString(message, -1) {
 		words = append(words, strings.Trim(word, "-."))

@@ -2,10 +2,12 @@ package deployment
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/faultline-dev/faultline/clients/conffile"
+	"github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -54,5 +56,42 @@ func TestAFailedStartBlamesTheFilesOnlyWithEvidence(t *testing.T) {
 	}
 	if row := situationOf(t, s, Calm).judge(rundir.Results{Error: "docker: no space left on device"}, nil, nil, silence); row.Risks != nil {
 		t.Errorf("got %+v", row)
+	}
+}
+
+func TestAnOverloadedMachineFailsNoStartWithoutProof(t *testing.T) {
+	const late = "the nodes did not respond within 55s: n1 does not respond: EOF; its log ends with:\n"
+	const exited = "n1 does not respond: " + evidence.Exited + "; its log ends with:\n"
+	const routine = "  12:00:01 INFO  autopurge.purgeInterval set to 1\n  12:00:02 WARN  [hidden:serverCnxnFactory] has no session"
+	standalone := []conffile.Flaw{{Text: "It runs alone.", Harms: conffile.Damages()}}
+	for name, c := range map[string]struct {
+		message      string
+		flaws        []conffile.Flaw
+		isOverloaded bool
+		want         string
+	}{
+		"the servers are still starting": {late + routine, nil, true, "no verdict"},
+		"a slow server warns of a line":  {late + "  WARN  autopurge.purgeInterval is low", nil, true, "no verdict"},
+		"an idle machine, a usual log":   {late + routine, nil, false, "not tested"},
+		"a flaw explains it":             {late + routine, standalone, true, "fails: It runs alone."},
+		"a server exits":                 {exited + routine, nil, true, "fails: "},
+		"it names a line":                {exited + "  ERROR bad autopurge.purgeInterval", nil, true, "fails: That message names zoo.cfg:6 “autopurge.purgeInterval=1”."},
+	} {
+		s := three(0)
+		s.About.Flaws = c.flaws
+		s.About.Used = conffile.Lines{
+			{Path: "zoo.cfg", Number: 6, Key: "autopurge.purgeInterval", Shown: "autopurge.purgeInterval=1"},
+			{Path: "zoo.cfg", Number: 7, Key: "serverCnxnFactory", Shown: "serverCnxnFactory=[hidden:serverCnxnFactory]"},
+		}
+		r := rundir.Results{Error: c.message, Load: &rundir.Load{Overloaded: c.isOverloaded}}
+		row, got := situationOf(t, s, Calm).judge(r, nil, nil, silence), "not tested"
+		if row.Has(conffile.NoStart) {
+			got = "fails: " + strings.Join(causesIn(row), " ")
+		} else if row.Doubt != "" {
+			got = "no verdict"
+		}
+		if got != c.want {
+			t.Errorf("%s: got %q in %+v", name, got, row)
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/coverage"
+	"github.com/faultline-dev/faultline/checker/faults"
 	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/history"
 	"github.com/faultline-dev/faultline/history/evidence"
@@ -53,7 +54,7 @@ func (s Situation) Judge(r rundir.Results, folder string) Row {
 		writes, err = set.History()
 	}
 	row := s.judge(r, parts, writes, func() testimony { return testimonyIn(run) })
-	if err != nil {
+	if err != nil && row.Suspected == nil {
 		row.Doubt = "the history of the writes cannot be read: " + err.Error()
 	}
 	return row
@@ -66,6 +67,7 @@ type judgement struct {
 	results rundir.Results
 	shards  []shard
 	faults  []fault
+	late    []faults.Recovery // the nodes that did not respond in time after the last fault
 	// gaps says for each workload why it could have missed an anomaly.
 	gaps map[string]string
 	row  Row
@@ -108,7 +110,7 @@ func (s Situation) judge(r rundir.Results, parts map[string]rundir.Results, writ
 
 func (j *judgement) measure(writes *history.History) {
 	j.shards, j.faults = shardsOf(writes, j.subject.About.MayShard), faultsOf(writes)
-	j.row.Loss = lossOf(writes, j.faults)
+	j.row.Loss, j.late = lossOf(writes, j.faults), faults.Recoveries(writes)
 	j.row.IsMeasured = j.Name == Calm || len(j.faults) > 0
 	if !j.row.IsMeasured {
 		j.doubt("its fault never took effect")
@@ -141,7 +143,9 @@ func (j *judgement) judgeAnomalies() {
 			risk.Size = loss.Size()
 		case conffile.LongOutage:
 			risk.Size = j.row.Outage.Length
-		case conffile.NoStart, conffile.NoFailover, conffile.LostRedundancy:
+		case conffile.LostRedundancy:
+			risk.mayBeLoad = j.areOnlyLate()
+		case conffile.NoStart, conffile.NoFailover:
 		}
 		if risk.Damage == conffile.LostData && risk.isDocumented && allowed > 0 && risk.Size <= allowed {
 			j.note("%s --max-loss allows that.", risk.Note)

@@ -5,10 +5,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/faultline-dev/faultline/checker/faults"
+	"github.com/faultline-dev/faultline/checker/health/recovery"
 	"github.com/faultline-dev/faultline/checker/outages"
 	"github.com/faultline-dev/faultline/clients/conffile"
+	"github.com/faultline-dev/faultline/history/evidence"
 	"github.com/faultline-dev/faultline/history/traits"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
+	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
 // Ending says what has ended an outage that did not end by itself.
@@ -66,7 +70,7 @@ func (j *judgement) judgeOutages() {
 	length, limit := j.row.Outage.Length, j.subject.Tolerance.outage()
 	if length > limit && j.row.Outage.Ending != ByReturn && j.row.Outage.Ending != Never {
 		note := fmt.Sprintf("No write succeeded for %s, and --max-outage allows %s.", seconds(length), seconds(limit))
-		j.addTimed(Risk{Damage: conffile.LongOutage, Size: length, Note: note}, length, limit)
+		j.addTimed(Risk{Damage: conffile.LongOutage, Size: length, Note: note}, length, limit, j.away == 0)
 	}
 }
 
@@ -93,14 +97,14 @@ func (j *judgement) judgeGap(g gap) {
 		case waited >= lasting && j.row.Outage.Ending != ByReturn:
 			j.endsBy(ByReturn)
 			note := fmt.Sprintf("No write succeeded until faultline brought %s back.", phrase.List(f.Targets))
-			j.addTimed(Risk{Damage: conffile.LongOutage, Size: Unlimited, Note: note}, waited, lasting)
+			j.addTimed(Risk{Damage: conffile.LongOutage, Size: Unlimited, Note: note}, waited, lasting, false)
 		}
 	}
 	j.row.Outage.Length = max(j.row.Outage.Length, g.Length())
 	if g.isLast && g.Length() >= lasting {
 		j.endsBy(Never)
 		note := fmt.Sprintf("No write succeeded in the last %s of the run, although no fault was active.", seconds(g.Length()))
-		j.addTimed(Risk{Damage: conffile.LongOutage, Size: Unlimited, Note: note}, g.Length(), lasting)
+		j.addTimed(Risk{Damage: conffile.LongOutage, Size: Unlimited, Note: note}, g.Length(), lasting, true)
 	}
 }
 
@@ -163,23 +167,65 @@ func (j *judgement) judgeFailover(f fault, s shard) {
 		j.endsBy(ByReturn) // a leader that is only cut off may go on taking writes
 	}
 	const reconnect = 2 * time.Second // a client's request times out, and it asks for the new leader
-	j.addTimed(Risk{Damage: conffile.NoFailover, Note: note}, max(0, lastAttempt-from), j.subject.Failover+reconnect)
+	j.addTimed(Risk{Damage: conffile.NoFailover, Note: note}, max(0, lastAttempt-from), j.subject.Failover+reconnect, false)
 }
 
-// addTimed adds a risk whose evidence is that clients have tried in vain for longer than a limit. If the machine has
-// stood still for so much of that time that the rest is below the limit, the risk is only suspected.
-func (j *judgement) addTimed(risk Risk, tried, limit time.Duration) {
+// An election and the start of a server may take as long as this many slow writes. An election needs a few messages and
+// syncs in a row. A JVM's start needs about a hundred times the processor time of its first write.
+const writesPerElection, writesPerStart = 10, 100
+
+// slack returns how much longer than usual an election or a restart may take because of the machine's load. The share of time
+// in which tasks wait is 100 % on any busy machine, so the measure is the slowest write that ended before the first fault.
+func (j *judgement) slack(afterRestart bool) (slowest time.Duration) {
+	for _, w := range slices.Concat(j.shards...) {
+		if j.results.Overloaded() && (j.faults == nil || w.done < j.faults[0].Start) {
+			slowest = max(slowest, w.done-w.invoked)
+		}
+	}
+	if afterRestart && j.faults != nil {
+		return writesPerStart * slowest
+	}
+	return writesPerElection * slowest
+}
+
+// addTimed adds a risk whose evidence is that clients have tried in vain for longer than a limit. The time in which the
+// machine stood still does not count.
+func (j *judgement) addTimed(risk Risk, tried, limit time.Duration, afterRestart bool) {
 	if load := j.results.Load; load != nil {
 		tried -= tried * time.Duration(load.StalledPercent) / 100
 	}
-	if tried >= limit {
-		j.add(risk)
-		return
+	risk.mayBeLoad = tried < limit+j.slack(afterRestart)
+	j.add(risk)
+}
+
+// areOnlyLate reports whether the nodes that did not come back may still have been starting.
+func (j *judgement) areOnlyLate() bool {
+	isBroken := func(n faults.Recovery) bool {
+		return n.Ended > 0 || evidence.BlamesNodes(n.Error) || n.Waited >= j.slack(true)
 	}
-	risk.Situation = j.Name
-	risk.Note += " That has no verdict, since an overloaded machine can explain it."
-	j.row.Suspected = append(j.row.Suspected, risk)
-	j.doubt("the machine was too slow to measure an outage")
+	isOtherAnomaly := func(c rundir.ClassCount) bool {
+		return c.Anomaly != recovery.Anomaly && damageOf(c.Anomaly) == conffile.LostRedundancy
+	}
+	return j.late != nil && !slices.ContainsFunc(j.late, isBroken) && !slices.ContainsFunc(j.results.Classes, isOtherAnomaly)
+}
+
+// excuseLoad takes back the risks that the load can explain, unless a flaw shows that they occur on any machine. The nodes
+// must have logged that flaw, or it must prevent the start or the fail-over that the situation needs.
+func (j *judgement) excuseLoad() {
+	var proved []Risk
+	for _, risk := range j.row.Risks {
+		isProof := func(f conffile.Flaw) bool {
+			return f.Sign != "" || risk.Damage == conffile.NoStart || j.leaders > 0 && slices.Contains(f.Harms, conffile.NoFailover)
+		}
+		if !risk.mayBeLoad || slices.ContainsFunc(risk.Flaws, isProof) {
+			proved = append(proved, risk)
+			continue
+		}
+		risk.Note += " That has no verdict, since an overloaded machine can explain it."
+		j.row.Suspected = append(j.row.Suspected, risk)
+		j.doubt("the machine was overloaded, so the servers may only have been slow")
+	}
+	j.row.Risks = proved
 }
 
 // seconds returns a text such as "0.4 s" or "20 s".

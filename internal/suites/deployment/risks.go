@@ -47,6 +47,8 @@ type Risk struct {
 
 	// isDocumented is set if Cause has settings.
 	isDocumented bool
+	// mayBeLoad is set if its only evidence is a delay that the load of the machine can explain.
+	mayBeLoad bool
 }
 
 // is reports whether two risks differ at most in their size.
@@ -75,7 +77,8 @@ func risksIn(r rundir.Results) (all []Risk) {
 		}
 		if !isExplained {
 			note := "The deployment " + anomaly.Damage(class.Anomaly) + "."
-			add(Risk{Damage: damage, Note: cmp.Or(r.ExplanationOf(exampleOf(class)).Text, note)})
+			example := rundir.Anomaly{Name: class.Anomaly, Class: class.Class, Reference: class.Reference}
+			add(Risk{Damage: damage, Note: cmp.Or(r.ExplanationOf(example).Text, note)})
 		}
 	}
 	return all
@@ -83,11 +86,6 @@ func risksIn(r rundir.Results) (all []Risk) {
 
 func worstFirst(a, b Risk) int {
 	return slices.Index(damages(), a.Damage) - slices.Index(damages(), b.Damage)
-}
-
-func exampleOf(class rundir.ClassCount) (a rundir.Anomaly) {
-	a.Name, a.Class, a.Reference = class.Anomaly, class.Class, class.Reference
-	return a
 }
 
 func explains(e rundir.Explanation, class rundir.ClassCount) bool {

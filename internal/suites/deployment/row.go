@@ -123,7 +123,7 @@ func (j *judgement) rejoinedCell() Cell {
 	switch {
 	case j.row.Has(conffile.LostRedundancy), j.results.Totals[diverged.Diverged].Count > 0: // as when a node founds a cluster of its own
 		return Cell{Text: "no", Bad: true}
-	case j.results.Error != "", len(j.gaps) == len(j.results.Workloads): // as when a node was late
+	case j.results.Error != "", j.late != nil, len(j.gaps) == len(j.results.Workloads): // as when a node was late
 		return Cell{Text: undecided}
 	case j.results.Nodes == 1:
 		return Cell{Text: absent}

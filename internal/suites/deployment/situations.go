@@ -62,9 +62,8 @@ type Subject struct {
 	Test      spec.Test
 	Tolerance Tolerance
 	About     conffile.Deployment
-	// Documented are the system's risks, and Release is the one that runs. It is "" for an image or a build of the user.
-	Documented []clients.Risk
-	Release    string
+	// Release is the one that runs. It is "" for an image or a build of the user.
+	Release string
 	// Servers are the nodes that have the data.
 	Servers []string
 	// Workloads are those of Workloads that the servers support.
