@@ -1,4 +1,6 @@
 # `make libraries` builds these adapters, hunts each, and writes docs/scores/libraries.md.
+# It needs Docker, Go, Python, Java 25 and Maven. The adapters for ZooKeeper stop their holder when the connection is
+# suspended. Keep such a listener in your own code, because the locks alone report no loss.
 - {name: redis-py Lock, system: redis, client: python/.venv/bin/python python/redis_lock.py}
 - {name: sherlock 0.4.0, system: redis, mode: single, client: env PYTHONPATH=python/lib/sherlock-0.4.0 python/.venv/bin/python python/sherlock_lock.py}
 - {name: sherlock 0.4.1, system: redis, mode: single, client: env PYTHONPATH=python/lib/sherlock-0.4.1 python/.venv/bin/python python/sherlock_lock.py}

@@ -93,6 +93,16 @@ func knownBugsOfFailures(m suites.Summary) (references []string) {
 	return references
 }
 
+// TestTheSuitesRejectReleasesOfTheTrackRecord runs a whole suite with each release. These cases aim at its bugs:
+//
+//	etcd#13766                          a member is killed again and again while it compacts
+//	etcd#14370                          a single member loses no acknowledged write
+//	etcd#14685                          a member is killed in a defragmentation
+//	etcd#15220, etcd#17529, etcd#18089  watchers get every event
+//	etcd#17780                          a member is killed while clients are silent
+//	redis#11004, redis#13793            a power cut loses no confirmed write
+//	ZOOKEEPER-2332                      a single server is killed while it begins a log
+//	ZOOKEEPER-4643, ZOOKEEPER-4925      the rounds of that bug
 func TestTheSuitesRejectReleasesOfTheTrackRecord(t *testing.T) {
 	t.Parallel()
 	// The suites aim at these bugs, so they must find them every time. docs/scores/suites.md explains the others.

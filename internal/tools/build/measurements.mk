@@ -12,7 +12,7 @@ BENCH ?= .
 # These need Docker, take long or have no limit, so they run only if BENCH names them.
 ON_REQUEST := ^Benchmark(API|Answer|Compile|CrashStates|LeaderChanges|Models|Operations|RegressionTest|Startup|Reference|Record|Read|ReadTxns|Undeclared)$$
 
-bench: build ## compare the checkers with their limits in docs/design/speed.md (5 minutes); BENCH=NAME selects benchmarks
+bench: build ## compare the checkers with their limits (5 minutes); BENCH=NAME selects benchmarks
 	@$(call bench,$(BENCH),$(if $(filter .,$(BENCH)),-skip '$(ON_REQUEST)') $(BENCH_PACKAGES))
 
 bench-full: export FAULTLINE_GRID = full
@@ -83,13 +83,16 @@ bugs-local: ## search for each planted bug with real processes for a minute; fai
 libraries: build ## hunt lock and cache libraries, and write docs/scores/libraries.md; resumable
 	examples/build.sh libraries
 	$(STATIC) timeout -s INT $(PIECE) $(GO) run ./internal/tools/libraries
+	$(name_release) docs/scores/libraries.md
 
 sensitivity: ## run each planted bug of the reference store 20 times, and write the detection rates to docs/scores/sensitivity.md
 	$(GO) run ./internal/tools/reference -seeds 20 -table internal/tools/reference/sensitivity.md -summary docs/scores/sensitivity.md
 
 PROCESSOR = $(shell LC_ALL=C lscpu | sed -n 's/^Model name: *//p')
-# $(name_processor) FILE adds the processor to a page that `suite --figures` has written.
-name_processor = sed -i "/This file was written by/a The runs had $$(nproc) cores of this processor: $(PROCESSOR)."
+# $(name_release) FILE adds the release of faultline below the title of a page.
+name_release = sed -i "2a Measured with faultline $(VERSION)."
+# $(name_processor) FILE adds the release and the processor to a page that `suite --figures` has written.
+name_processor = sed -i -e "2a Measured with faultline $(VERSION)." -e "/This file was written by/a The runs had $$(nproc) cores of this processor: $(PROCESSOR)."
 
 SYSTEMS ?= $(basename $(notdir $(wildcard internal/suites/known-results/*.yaml)))
 known-results: build ## reproduce the known anomalies of SYSTEMS, 5 runs each, and record them in docs/scores/track-record.md; resumable
@@ -102,7 +105,7 @@ models: build ## on an idle machine, run the suite models (15 minutes), and writ
 	rm -rf bin/models && mkdir -p bin/models
 	bin/faultline suite models --runs bin/models --figures bin/models/models.md
 	$(STATIC) $(GO) run ./internal/tools/modelspicture bin/models/suite-*/index.html docs/models.png
-	cp bin/models/models.md docs/scores/models.md
+	sed '/^## The commands/,$$d' bin/models/models.md > docs/scores/models.md
 	$(name_processor) docs/scores/models.md
 	$(MAKE) docs
 

@@ -18,7 +18,7 @@ per second, 1 to 10 keys and up to 3 kinds of faults. At each opportunity, the b
 | wrong answers in a run | runs | runs that reported the bug |
 |---|--:|--:|
 %s
-A run has reported the bug if it names the expected anomaly, and [no anomaly that the bug does not explain](../design/testing-faultline.md#workloads).
+A run has reported the bug if it names the expected anomaly, and no anomaly that the bug does not explain.
 Of all runs in the table, %d reported no anomaly at all.
 
 The measurement fails if a bug is reported in less than %.0f %% of the runs in the last row. If a lock never becomes free or a session never expires,

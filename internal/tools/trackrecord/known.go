@@ -79,24 +79,46 @@ func (r *record) writeKnown(w io.Writer) error {
 	return nil
 }
 
+const knownText = `
+## Documented and published anomalies
+
+[These suites](../../internal/suites/known-results) reproduce anomalies that a system documents, or that others have published, such as the lost updates of MariaDB's repeatable read.
+Other cases show that a safer setting or a fixed release has no such anomaly. Faultline cannot test the anomalies of Cassandra during changes of its membership.
+
+Of their %d cases, %d were measured, and %d of those had the expected result in every run. [The full table](../../` + tablesFile + `) has each case.
+` + "`faultline suite known-results/etcd`" + ` runs one suite. Use an idle machine, since bugs that depend on timing do not show on a busy one.
+`
+
+// knownSection returns the section that sums up the results of these suites.
+func (r *record) knownSection() string {
+	if len(r.knownCases) == 0 {
+		return ""
+	}
+	var measured, always int
+	for _, c := range r.knownCases {
+		result, isMeasured := r.resultOf(c)
+		if !isMeasured {
+			continue
+		}
+		measured++
+		if result.Met == result.Of {
+			always++
+		}
+	}
+	return fmt.Sprintf(knownText, len(r.knownCases), measured, always)
+}
+
 const knownHead = `
 ## Documented and published anomalies
 
-[These suites](../../internal/suites/known-results) reproduce anomalies that a system documents, or that others have published.
-The cases that expect a valid verdict show that a safer setting or a fixed release has no such anomaly. Faultline cannot test the anomalies of Cassandra during changes of its membership.
-
-` + "`faultline suite known-results/etcd`" + ` runs one suite, and with ` + "`--dry-run`" + ` prints its commands.
-` + "`make known-results`" + ` measures this table again. Use an idle machine: on a busy one, runs end unknown and bugs that depend on timing do not show.
+` + "`make known-results`" + ` measures this table.
 
 | case | expected verdict | runs as expected | anomalies, with the number of runs that showed each |
 |---|---|--:|---|
 `
 
-// knownSection returns the section with the results of these suites.
-func (r *record) knownSection() string {
-	if len(r.knownCases) == 0 {
-		return ""
-	}
+// knownTable returns a row for each case.
+func (r *record) knownTable() string {
 	var b strings.Builder
 	b.WriteString(knownHead)
 	for _, c := range r.knownCases {

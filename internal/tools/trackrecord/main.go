@@ -21,6 +21,9 @@ const (
 	knownFile = "internal/tools/trackrecord/known.jsonl"
 	huntsFile = "internal/tools/trackrecord/hunts.yaml"
 	pageFile  = "docs/scores/track-record.md"
+
+	// tablesFile has the long tables that the page sums up.
+	tablesFile = "internal/tools/trackrecord/tables.md"
 )
 
 func main() {
@@ -49,6 +52,9 @@ func update(root string, reports []string) error {
 		if err := os.WriteFile(filepath.Join(root, file), lines.Bytes(), 0o644); err != nil {
 			return err
 		}
+	}
+	if err := os.WriteFile(filepath.Join(root, tablesFile), []byte(r.tables()), 0o644); err != nil {
+		return err
 	}
 	return os.WriteFile(filepath.Join(root, pageFile), []byte(r.page()), 0o644)
 }

@@ -20,11 +20,13 @@ func TestThePageIsCurrent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *updatePage {
-		put(t, root, pageFile, r.page())
-	}
-	if page, err := os.ReadFile(filepath.Join(root, pageFile)); err != nil || string(page) != r.page() {
-		t.Errorf("%s is outdated (%v); run `make track-record`", pageFile, err)
+	for file, want := range map[string]string{pageFile: r.page(), tablesFile: r.tables()} {
+		if *updatePage {
+			put(t, root, file, want)
+		}
+		if page, err := os.ReadFile(filepath.Join(root, file)); err != nil || string(page) != want {
+			t.Errorf("%s is outdated (%v); run `make track-record`", file, err)
+		}
 	}
 }
 
@@ -62,6 +64,8 @@ func wantPage(t *testing.T, root string, reports []string, parts ...string) {
 		t.Fatal(err)
 	}
 	page, _ := os.ReadFile(filepath.Join(root, pageFile)) // an empty page lacks the parts
+	tables, _ := os.ReadFile(filepath.Join(root, tablesFile))
+	page = append(page, tables...)
 	for _, part := range parts {
 		if !strings.Contains(string(page), part) {
 			t.Errorf("the page lacks %q:\n%s", part, page)
@@ -160,8 +164,8 @@ func TestKnownResultsKeepTheLastCompleteMeasurement(t *testing.T) {
 	}
 	lost := suites.RunReport{State: suites.Expected, Anomalies: map[string]int{"lost": 7}}
 	const both = "| x#1: loses | invalid | 2 of 2 | `lost` 2 |"
-	wantPage(t, root, report(2, lost, lost), both, "| not run | 3.5.2 | not run |")
+	wantPage(t, root, report(2, lost, lost), both, "| not run | 3.5.2 | not run |", "Of their 2 cases, 1 were measured, and 1 of those")
 	wantPage(t, root, report(1, lost), both)
 	wantPage(t, root, report(1, lost, suites.RunReport{State: suites.Skipped}), both)
-	wantPage(t, root, report(1, lost, suites.RunReport{State: suites.Unexpected}), "| 1 of 2 | `lost` 1 |")
+	wantPage(t, root, report(1, lost, suites.RunReport{State: suites.Unexpected}), "| 1 of 2 | `lost` 1 |", "and 0 of those")
 }

@@ -110,30 +110,27 @@ func verdicts(b bug, runs []run) string {
 	return strings.Join(parts, ", ")
 }
 
-const seriesHead = `
+const seriesText = `
 ## The hunts
 
-Each release in the table above had one hunt: ` + "`faultline hunt --system S --version V --for 10m --replays 0 --seed SEED`" + `. A hunt ended early once it had shown
-the bugs of its release, and its last run could end after the 10 minutes. The hunts ran one at a time with commit 59502ef7, on two idle cores of an Intel Xeon at 2.0 GHz.
+Each release had one hunt: ` + "`faultline hunt --system S --version V --for 10m --replays 0`" + `, which ended early once it had shown the bugs of its release.
+The hunts ran one at a time with commit 59502ef7 of faultline 0.6.0, on two idle cores of an Intel Xeon at 2.0 GHz.
 %s
 A bug counts as found if the hunt of its own release showed it, and a check of a fixed release did not. That check is two replays of the run,
 or for a crash state a search of at least two minutes.
 
 The hunts raised %d false alarms, which are findings in which the server kept its promises. They reported %d findings as new bugs, and named the others
-after [known bugs](../design/hunts.md#known-bugs). [hunts.yaml](../../internal/tools/trackrecord/hunts.yaml) lists every finding.
+after [known bugs](../design/hunts.md#known-bugs). [hunts.yaml](../../internal/tools/trackrecord/hunts.yaml) lists each hunt with its seed and its findings.
 
 These figures have three limits:
 
 - The search was developed with these bugs in view, so it may do worse on other bugs. Another seed can also give another result.
-- Of the checks of a fixed release, %s were [long enough](../design/hunts.md#findings) to rule the bug out. The replays of redis#10924 had no verdict.
-- Whether a finding is a false alarm is model-labelled: a language model judged it from the history and the logs. The causes of the findings that were reported
-  as new are model-labelled too, and not confirmed without faultline. So are the names of etcd#13766 and etcd#14685 in the hunt of etcd 3.5.2, which confused bugs with the same symptoms.
-
-| release | seed | minutes searched | crash states | runs | unknown runs | findings |
-|---|--:|--:|--:|--:|--:|--:|
+- Of the checks of a fixed release, %s were [long enough](../design/hunts.md#experiments) to rule the bug out. The replays of redis#10924 had no verdict.
+- Whether a finding is a false alarm is model-labelled: a language model judged it from the history and the logs. So are the causes of the new findings,
+  and the names of etcd#13766 and etcd#14685 in the hunt of etcd 3.5.2, which confused bugs with the same symptoms.
 `
 
-// series returns the section about the hunts, with a row for each.
+// series returns the section about the hunts.
 func (r *record) series() string {
 	if len(r.hunts) == 0 {
 		return ""
@@ -144,12 +141,27 @@ func (r *record) series() string {
 	if n := r.countFindings(func(f finding) bool { return f.Answer == absent }); n > 0 {
 		conclusive = strconv.Itoa(n)
 	}
+	return fmt.Sprintf(seriesText, r.efficiency(), falseAlarms, unnamed, conclusive)
+}
+
+const tablesHead = `# The tables of the track record
+
+[The track record](../../../` + pageFile + `) sums these tables up, and has their method.
+
+## The hunts
+
+| release | seed | minutes searched | crash states | runs | unknown runs | findings |
+|---|--:|--:|--:|--:|--:|--:|
+`
+
+// tables returns the text of tablesFile: a row for each hunt, and for each published anomaly.
+func (r *record) tables() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, seriesHead, r.efficiency(), falseAlarms, unnamed, conclusive)
+	b.WriteString(tablesHead)
 	for _, h := range r.hunts {
 		cells := []string{h.System + " " + h.Version, strconv.FormatUint(h.Seed, 10), fmt.Sprintf("%.3g", h.Budget.Minutes())}
 		cells = append(cells, h.effort()...)
 		row(&b, append(cells, strconv.Itoa(len(h.Findings)))...)
 	}
-	return b.String()
+	return b.String() + r.knownTable()
 }
