@@ -7,6 +7,10 @@
 //
 // The package needs a container engine that speaks Docker's API. It uses no privileged
 // containers and changes nothing on the host.
+//
+// Faultline uses testcontainers-go with a provider of its own. So it starts no Ryuk, and changes no setting of a
+// program that uses that library too. The agent cuts links with nf_tables, and degrades them with netem or else in user
+// space. The engine's freezer pauses a node, or SIGSTOP if the node has disk faults.
 package docker
 
 import (

@@ -9,6 +9,13 @@
 //	run, err := reports.Read(folder)
 //	...
 //	err = reports.WriteText(os.Stdout, run, reports.TextOptions{})
+//
+// Every output treats a run as a list of workloads (workloads.go). The workload that has decided the verdict comes
+// first, and supplies the story, the faults and the logs. statements.go turns the results into statements, each with a
+// kind and a rank. Whatever sums up runs carries all statements that limit a verdict, and an output without room for
+// all keeps the highest ranks.
+//
+// Only the timeline and Porcupine's drawings need JavaScript. A page holds the drawings packed, in a sandboxed frame.
 package reports
 
 import (

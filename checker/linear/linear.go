@@ -13,6 +13,12 @@
 // sets, queues and counters then usually have an algorithm that needs about linear time (engine
 // "fast"). For all other histories, engine "search" tries the possible orders. If that takes long,
 // the Porcupine library runs in parallel, and the first answer counts.
+//
+// The engine "fast" decides registers whose values are written once, objects whose versions give a linearization, and
+// valid keys on which few operations overlap. It also decides locks whose owners do one thing at a time, sets whose
+// elements are added and removed at most once, queues whose elements differ, and counters with up to about 50
+// concurrent operations, or 15 with negative adds. For sets, queues and counters, the search ends after a fixed number
+// of steps, so that the verdict is the same on every machine.
 package linear
 
 import (

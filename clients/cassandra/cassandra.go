@@ -12,6 +12,11 @@
 //	Unavailable, for a lightweight transaction    no        replicas may have accepted the proposal
 //	Unavailable, for an unlogged batch            no        the node may have sent its first write
 //	anything else, such as WriteTimeout           no        some replicas may have the write
+//
+// Each key has three replicas. Nodes need 20 s to mark another as down, so default faults last 30 s. Registers are
+// linearizable with mode=lwt, and with mode=quorum only if there is one clock and cas=0. A lock is exclusive within its
+// lease while clocks differ by at most 100 ms. Final reads ask all replicas, so an element is lost only if no replica
+// has it. Sets and counters are merged without an order, so only each element and the bounds of each sum are checked.
 package cassandra
 
 import (

@@ -18,6 +18,14 @@
 //	NOT_ENOUGH_REPLICAS_AFTER_APPEND                  no        the message may be in a log (KAFKA-13574)
 //	any error of a repeated send (option retry)       no        the first request may have been executed
 //	anything else, such as a deadline                 no        the broker may have received the request
+//
+// Each node is broker and controller. Faults of the leader affect that of the newest partition; with --keys 1 it leads
+// everything. Kafka promises that the option retry is safe, except with producer=raw. This run of Kafka 4.4.0 leaves a
+// transaction open for ever (KAFKA-20734):
+//
+//	faultline run --system kafka --workload log --keys 3 --rate 50 \
+//	  --opt producer=transactional --opt replicas=1 --opt think=300ms --opt timeout=3s \
+//	  --plan '{time: 40s, steps: [{fault: kill:leader, at: 12s, for: 12s}]}'
 package kafka
 
 import (

@@ -12,6 +12,9 @@
 //
 // With commit=autocommit, the statement takes the place of COMMIT. With commit=two-phase, XA COMMIT does,
 // and none of its errors is definite.
+//
+// A script restarts Galera's servers as an operator would. It never tells one to create a new cluster, which could lose
+// transactions.
 package mariadb
 
 import (

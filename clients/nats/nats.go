@@ -11,6 +11,9 @@
 //	JetStream system temporarily unavailable  yes       refused before it was proposed
 //	wrong last sequence                       yes       the condition of a compare-and-set does not hold
 //	anything else, such as a deadline         no        the leader may have received the request
+//
+// The stream and the bucket have up to five replicas. Each client's consumer is on a random replica, so that replicas
+// which differ are noticed. With reads=leader, a leader that is cut off still answers.
 package nats
 
 import (

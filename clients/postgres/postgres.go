@@ -23,6 +23,10 @@
 //
 // Operations on locks use no transaction. If such an operation fails after it was sent, its outcome
 // is unknown.
+//
+// Only mode=patroni replaces a dead primary, after 20 to 30 s. Even with synchronous=true, Patroni documents losses
+// after a canceled wait, or without an available standby. Standbys show transactions in the order of the log, and the
+// primary in the order in which commits finish, so reads=any allows long forks.
 package postgres
 
 import (

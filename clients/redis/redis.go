@@ -23,6 +23,9 @@
 //	anything else, such as a deadline         no        the server may have received the request
 //
 // System files use the same client for other servers; protocol.go has the differences.
+//
+// With fsync=everysec, even a plain kill can lose acknowledged writes: during a slow fsync, Redis postpones its writes
+// for up to 2 s. A restarted sentinel has the default timers until all faults have ended.
 package redis
 
 import (

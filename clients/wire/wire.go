@@ -1,5 +1,9 @@
 // Package wire splits the bytes of a client's connection into requests and replies, and names them. It
 // recognizes the protocol by the client's first bytes. Only Readdress changes any bytes.
+//
+// With TLS or an unknown protocol, each change of direction begins a message. The same holds for the rest of a
+// connection after a message of over 1 MiB (except in PostgreSQL), after CLIENT REPLY in a transaction of Redis, and
+// after an unknown path of etcd's gateway.
 package wire
 
 import (

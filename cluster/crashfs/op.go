@@ -6,6 +6,24 @@
 // until their file is synced. All other changes go through a journal, of which ext4 and XFS keep a
 // prefix. index.go and ext4.go have the rules for what is durable, and states.go chooses among the
 // remaining states.
+//
+//   - Unsynced pages of 4 KiB survive in any subset. An overwrite can also tear between sectors of 512 bytes (Bruce
+//     Momjian, "WAL write of full pages", 2004,
+//     https://postgresql.org/message-id/200403151922.i2FJMWb18195%40candle.pha.pa.us).
+//   - A sync of a file saves the journal up to that file's last change. fdatasync after an overwrite saves none of it,
+//     so a rename can be lost while a log is synced (i_datasync_tid in Linux's fs/ext4/fsync.c).
+//   - ext4 commits its journal after 5 s (commit= in ext4.rst), and XFS after 30 s (fs.xfs.xfssyncd_centisecs).
+//   - Only ext4 leaves zeros, since it can journal a size before the data (dioread_nolock; ext4_da_do_write_end). XFS
+//     logs the size afterwards (xfs_setfilesize).
+//   - ext4 starts to write a replaced file at once (auto_da_alloc). Its manual also promises that the data come first,
+//     which the test against real file systems in package diskd refutes.
+//   - A failed sync loses its pages until they are written again (Rebello et al., "Can Applications Recover from fsync
+//     Failures?", USENIX ATC 2020).
+//   - Everything is durable after 30 s, or after a kill. After a crash, each file has a time that the node has seen.
+//
+// The search lacks two rare states: on XFS, the old rest of a page after a truncation inside it, and on ext4, a tail of
+// zeros from fallocate. If one file keeps an unsynced append while another loses an earlier one within its last page,
+// the need is ext4, although real ext4 leaves zeros there.
 package crashfs
 
 import (

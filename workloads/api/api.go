@@ -1,6 +1,10 @@
 // Package api implements a workload that needs no model of a system's requests. It draws them from
 // the whole data API, and demands that replicas have the same whole state, that restarts and
 // maintenance change nothing, and that each request gets exactly one reply.
+//
+// The requests are well-formed and small. None names another host or a file, changes the configuration or stops the
+// server. Only nodes that have provably caught up are compared, and no sequence with an unknown outcome is. A finding
+// other than a crash shrinks within its run, to a few commands for the system's own shell.
 package api
 
 import (

@@ -57,7 +57,7 @@ func (r *run) describe(ctx context.Context, store dataapi.Store) (*dataapi.API, 
 		return nil, err
 	}
 	if !slices.ContainsFunc(api.Sent, r.wanted) {
-		return nil, errors.New("the options requests and skip leave no request of this system; see docs/design/api-workload.md for their names")
+		return nil, errors.New("the options requests and skip leave no request of this system; see docs/design/workloads.md#api for their names")
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -1,5 +1,15 @@
 // Package orders looks for a legal order of calls, with a model of which it knows nothing but its steps. [Problem] is
 // faultline's own search. [Search] asks Porcupine, within limits on time and memory, which Porcupine lacks itself.
+//
+// Like Porcupine, the search visits each pair of a set of calls and a state once. It is faster for these reasons:
+//
+//   - It names that set by the next return and one bit for each call in progress, instead of a bit for every call.
+//   - A call that has left a state unchanged counts as done or as open, whichever suits. So concurrent reads do not
+//     multiply the orders.
+//   - Of equal calls it tries only the one that returns first, and it tries unknown outcomes last.
+//   - If the model has no Hash, it hashes the structure of the states (fingerprint.go).
+//
+// search.go has the main search, and race.go lets four others take turns with it when it stalls.
 package orders
 
 import (

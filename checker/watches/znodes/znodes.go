@@ -4,6 +4,9 @@
 //
 // The checker sorts the acknowledged changes of each znode, and then follows all sessions in one pass.
 // It looks at a watch only when the watch begins and ends.
+//
+// Several changes may cause one event, and an expired session gets none. After a reconnect, events come in any order, a
+// recreated znode is "changed", and one with two watches is "deleted" twice.
 package znodes
 
 import (

@@ -1,5 +1,16 @@
 // Package relational implements the workloads' operations as SQL transactions. The clients of
 // relational databases embed its Client and provide the SQL statements.
+//
+// Options choose the form of an operation. An operation that cannot have a form takes the usual one.
+//
+//	upsert=usual         INSERT … ON CONFLICT or ON DUPLICATE KEY; an append to PostgreSQL tries UPDATE first
+//	upsert=insert-first  INSERT, and UPDATE after a duplicate key
+//	row-lock=usual       no lock, except FOR UPDATE in a compare-and-set
+//	commit=autocommit    no BEGIN and COMMIT, if the operation is one statement
+//	commit=rollback-to   each write twice, with ROLLBACK TO SAVEPOINT in between
+//	commit=chain         COMMIT AND CHAIN
+//	commit=two-phase     PREPARE TRANSACTION or XA PREPARE first; not on servers that were already running
+//	commit=pipelined     the whole transaction at once, unless a statement depends on a result
 package relational
 
 import (

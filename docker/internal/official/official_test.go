@@ -1,5 +1,12 @@
 //go:build !short
 
+// These tests use imitations of the official images, which are in testdata:
+//
+//	FAULTLINE_LONG=1 go test -timeout 60m ./docker/internal/official
+//
+// They leave out Alpine, Red Hat's packages, Java 21, logins with tokens, registries with TLS, conda-forge on Arm or
+// macOS, MariaDB without -ubi, and these images on Kubernetes.
+
 package official
 
 import (

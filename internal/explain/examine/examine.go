@@ -11,6 +11,10 @@
 // first series that wants a run. The result goes into shrink.json, which reports read through rundir/experiments.
 //
 // An experiment never changes a verdict. What the time did not allow stays undecided.
+//
+// The run without a snapshot has settings under which the servers need none (Guide.Avoids), and counts only if their
+// logs confirm that. The run without an election cuts off a follower instead of the leader. A kind of fault is replaced
+// by the next milder one, and the user's settings are removed all at once, then by halves.
 package examine
 
 import (

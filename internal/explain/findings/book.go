@@ -4,6 +4,9 @@
 // package verdict concludes (ledger.go).
 //
 // It is pure: it reads no file and no clock, and performs no run.
+//
+// One bug can give each workload wrong answers of its own kind: after a split brain, registers lose writes and locks
+// have two holders. Such symptoms are listed under the first finding, until a run shows one of them alone.
 package findings
 
 import (

@@ -1,5 +1,9 @@
 // Package crash is the search of the states that a crash can leave in the nodes' data folders. It records a short
 // run, lists its states, and starts the nodes on one after the other, those of unfamiliar groups first.
+//
+// A state is checked inside the running container: start, read, write, kill, start, read. The history up to the crash
+// comes before these operations. In a cluster, one node leaves any of its states, and the others lose what they had not
+// synced. A finding has the mildest state that shows it, so one bug can be several findings.
 package crash
 
 import (

@@ -1,5 +1,18 @@
 // Package random is the search with live runs. It draws tests under which the system promises to be correct, and
 // learns from each run which faults and settings to try next.
+//
+// The runs go through these fault patterns (shapes.go), and policy.go has the weights of all choices:
+//
+//	fresh       no faults; keys are replaced after a few writes, for races on objects that do not exist yet
+//	hot         no faults; clients at full speed on two keys
+//	maintained  only maintenance, such as compactions
+//	scattered   overlapping faults of processes, links and disks
+//	idle        nodes stop and start while the clients pause
+//	members     a node leaves the cluster and joins it again
+//	churn       most members are replaced again and again, during partitions
+//	erased      a node loses its data, and later another node is away
+//	crashes     one node crashes many times, in containers at file operations that earlier runs have shown
+//	blackout    all syncs hang, and then the power fails
 package random
 
 import (

@@ -4,6 +4,9 @@
 //
 // Package gateway relays the connections, wire names their requests, and intercept stops those that a trigger
 // names. Package scenariorun performs each scenario as an ordinary run, and culprit names the request that did the damage.
+//
+// When a caller gives up, the held message arrives after the operation has returned, or after 200 ms if the driver
+// ignores the cancellation. The client and its connection stay in use.
 package requests
 
 import (

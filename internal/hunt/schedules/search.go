@@ -1,6 +1,11 @@
 // Package schedules is the search that tests a program's own operations. It lets package interleave enumerate the
 // schedules of each scenario, one bound after the other, and package operations play them. Package gate holds each
 // request until the schedule decides on it, and checker/serial learns the model from serial runs.
+//
+// The search begins from the state after each single operation, and from a few more in which the operations behave
+// differently. To find these, it runs short sequences, repeats each operation to reach limits such as a quota, and lets
+// time pass. If several requests of A in a row touch nothing that B touches, only the first and the last switch among
+// them are played. If the requests vary by chance, each switch is played several times.
 package schedules
 
 import (

@@ -136,6 +136,9 @@ func (s *scheduleSearch) proveInMemory(ctx context.Context, l *lane, a operation
 	return r, err
 }
 
+// A seeded generator writes small programs, which run against a store in memory. Brute force tries each switch and each
+// fault without ignoring any part of a result, and the search must reach the same verdict. The flag -programs 5000
+// tries more of them. Expiries, switches back to A and the storing of runs are tested only on real stores.
 func TestSearchAgreesWithBruteForce(t *testing.T) {
 	scope.Slow(t)
 	// The search must find what shows after three operations. It goes deeper to reach a limit.

@@ -3,6 +3,18 @@
 //
 // These experiments need faults, so they get nodes of their own, or come after a run. They cannot use up the trigger
 // of a bug, or cause an anomaly in the run. Package startup has the experiments without faults, which each run performs.
+//
+//   - Partition: every link between the nodes is cut. A node that still answers a read at once has its own copy.
+//   - Fail-over: the leader is cut off until the others take over.
+//   - Restart: the likely leader is killed and started again.
+//   - Members: the last node leaves the cluster and joins it again.
+//   - Workloads: a program declares its operations, and a server with a built-in client gets each command once.
+//   - Cost: the memory and processor time of the nodes say how many clusters fit on the machine.
+//   - Reuse: if a start is expensive, two ranges of keys must hold different data, so that runs can share a cluster.
+//
+// A hunt, a range of seeds and the doctor perform all of them. A plain run performs only the first two, and only if its
+// faults or its level depend on them. On separate nodes the checkers also judge the probes, and an anomaly among them
+// counts for a run that has the same kind of fault and no anomaly of its own.
 package preflight
 
 import (

@@ -1,5 +1,7 @@
 // Package rounds draws lists of rounds, and makes them smaller. It is pure: it has no clock or cluster,
 // and knows no system. Package roundrun plays the rounds.
+//
+// The generator knows no bug, but it was designed with those of ZooKeeper in view.
 package rounds
 
 import (
@@ -51,7 +53,8 @@ const (
 )
 
 // leaderChance is how often the leader is among the nodes that leave. Every other choice is a fair coin, or uniform
-// among its values. docs/design/rounds.md explains this value.
+// among its values. On ten planted bugs of Raft (TestRoundsShowPlantedBugs), 0.5 did as well and 0.25 worse. The
+// higher value gives more changes of the leader.
 const leaderChance = 0.75
 
 // A Generator draws rounds. It prefers what it has drawn least, and what has led to rare lines in the nodes' logs.

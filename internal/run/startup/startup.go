@@ -3,6 +3,9 @@
 // A built-in system says itself when that is so. For the store of a system file, the start must find it out: it probes
 // the nodes with the workload's operations, measures their speed, tries another order if they do not join, and gives
 // advice if they never serve.
+//
+// It is an error if a write at one node never shows at another, if a read returns another value than the one written,
+// or if it finds a key that nobody has written. A read that finds nothing only gets a warning.
 package startup
 
 import (

@@ -128,6 +128,10 @@ func (t *tally) report(b *testing.B, models string) {
 }
 
 // BenchmarkModels compares faultlinetest.CheckOperations with porcupine.CheckOperations, on one processor.
+//
+// Timeouts come in bursts that hit every client, and half of them take effect. The bug of a service is a replica that
+// has missed some writes, and then answers or takes over. Timeouts can explain that, so some of these histories are
+// linearizable. Each model has 16 histories, of which `make bench` checks four, chosen by a Latin square.
 func BenchmarkModels(b *testing.B) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	var all, heldBack tally

@@ -1,6 +1,10 @@
 // Package fronts_test checks that faultline is right about stores that it knows only from a system
 // file. Each store is the bundled Raft store behind a front, whose habits a seed draws. So the tests
 // know the truth: a store is correct unless a bug was planted in it.
+//
+// No correct store may be invalid or end with an error, and at most 5 % may be unknown. No store with a bug may be
+// valid if the same run of the built-in system shows that bug. If a real store has a new habit, add it to package
+// habits.
 package fronts_test
 
 import (

@@ -1,6 +1,10 @@
 //go:build !short
 
 // Package mutants measures the hunt of locks with correct locks that are broken at one place each.
+//
+// A mutant drops a check or a request, ignores an error, or swaps two requests. It must show a bug, never work, or have
+// a limitation that its correct lock lacks. The scenario "behind" and the fault request:delay were written with these
+// mutants in view.
 package mutants
 
 import (

@@ -104,8 +104,7 @@ func violate(workload, promise string, bugs ...Break) []Break {
 	return bugs
 }
 
-// Breaks returns all bugs that can be planted. docs/design/testing-faultline.md explains why some of them cause
-// more than one anomaly.
+// Breaks returns all bugs that can be planted. Some of them cause more than one anomaly.
 func Breaks() []Break {
 	return slices.Concat(
 		registerBreaks(), lockBreaks(), cacheBreaks(), setBreaks(), counterBreaks(), batchBreaks(), queueBreaks(), logBreaks(), transactionBreaks(),

@@ -11,7 +11,9 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// The modes of the lock. docs/design/testing-faultline.md lists the recipes of real systems for each mode.
+// The modes of the lock, which model the recipes of real systems. "session" is ZooKeeper's ephemeral lock, and "queue"
+// is its sequential lock and etcd's mutex. "guarded" is that of etcd and PostgreSQL, "row" that of MariaDB, "lease"
+// also that of Cassandra, and "freed" that of a client program. Those of Redis run on servers that lose nothing.
 const (
 	sessions = "session" // the lock ends with the client's session, which heartbeats keep alive
 	queued   = "queue"   // like session, but clients wait in a queue, and can write without a session

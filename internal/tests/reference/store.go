@@ -7,6 +7,9 @@
 // send requests to simulated nodes. Nodes can be killed, paused and isolated; replies can be late,
 // lost or refused; sessions can end. Each request takes effect in a single step, so the correct
 // store is linearizable.
+//
+// Each promise is broken in at least three ways. A checker sees answers and not their causes, so a bug may also appear
+// under other names. For example, a lost write of a register looks like a stale read if the next write replaces it.
 package reference
 
 import (

@@ -1,4 +1,4 @@
-// Package speed lets benchmarks compare their figures with the limits in docs/design/speed.md.
+// Package speed lets benchmarks compare their figures with their limits.
 // `make bench` collects these figures in one table.
 package speed
 

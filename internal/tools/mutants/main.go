@@ -3,6 +3,9 @@
 //
 // Gremlins lists the mutants, but this command runs their tests. Gremlins would count a mutant that does not compile as
 // killed, and would never try the condition of a case in a switch, because Go records no coverage for it.
+//
+// A mutant that hangs counts as killed, and one in code that no test runs survives. left-out.txt names the files
+// without mutants, and says why.
 package main
 
 import (

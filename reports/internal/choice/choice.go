@@ -1,7 +1,21 @@
 // Package choice compares locks, and caches, by what happened to their users in a few situations. It computes the
 // table from the histories of runs, and derives a few sentences of advice from that table.
 //
-// A cell is green only if the history shows that its situation has occurred.
+// A cell is green only if the history shows that its situation has occurred:
+//
+//   - Leader cut off: cut links take the leader's majority away. A client asks it for a lock, and the other side grants
+//     one.
+//   - Follower cut off: cut links keep the leader's writes from a node for at least 1 s, and a client of that node
+//     reads. A cache needs that time for a leader that is cut off, too.
+//   - Holder cut off or paused: the holder gets no answer for half its lease. Another client then gets its lock, or is
+//     still refused after two leases.
+//   - Crash: a lock is held at the crash, and another client gets an answer before that hold ends. If the holder gives
+//     up at the crash, any later answer counts.
+//   - Stale reads: a read reaches a node that has missed writes.
+//   - Entries that stay stale or return: a set or a delete meets a partition or a crash, and its key is read while the
+//     old value would still be alive.
+//   - Expiry: ten reads find an entry with over 250 ms to live, or look for one that should have expired 250 ms before.
+//   - Cache-aside: a whole write overtakes a read, and another one overtakes a write.
 package choice
 
 import (

@@ -1,6 +1,10 @@
 // Package story tells how an anomaly came about: which node did what, and in which order. It puts
 // the course of the damaged key, the faults and the nodes' log lines on one clock, and selects the few
 // that matter. Each statement comes from a record of the run; none claims a cause.
+//
+// An operation stands at the time of its reply, and a fault lasts from the end of its injection to the start of its
+// revert. Only an answer of the same node counts as the last good one, since another node may never have had the
+// change. An anomaly without a time or a node has no story, and logs of more than 256 MiB are not used.
 package story
 
 import (

@@ -125,6 +125,14 @@ func (e *experiment) record(t *testing.T) {
 	}
 }
 
+// TestIntegrationRealFileSystems tries 30 random sequences, or 1,000 with FAULTLINE_LONG=1, and fixed sequences that
+// show the losses themselves. On Linux 7.3, the two file systems differ in these:
+//
+//	what is lost                                      ext4             XFS
+//	a rename before the sync of another folder        kept             lost
+//	a rename that is 7 s old                          kept             lost
+//	an append within the last page, before a commit   zeros            the old size
+//	the data of a file that was renamed over another  zeros, at times  an empty file
 func TestIntegrationRealFileSystems(t *testing.T) {
 	if testing.Short() {
 		t.Skip("this test mounts images; run it without -short")

@@ -1,6 +1,10 @@
 // Package roundrun plays the rounds of a schedule on one running cluster. Each round changes who is
 // connected, waits until the system has reacted, lets the clients write, and reads at every connected
 // node. The result is an ordinary run, which the workloads' checkers judge.
+//
+// A partition in a round resets connections, so that the nodes notice it without a timeout. For an interruption, the
+// agent counts the TCP segments of each new connection. A server may join two messages in one segment, so later
+// messages repeat less reliably than the first few.
 package roundrun
 
 import (

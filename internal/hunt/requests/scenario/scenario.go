@@ -3,6 +3,20 @@
 // A scenario of a cache, a counter or a register lists the operations of two clients, and package interleave lists
 // the orders of their requests. A lock depends on real time, so its scenarios are scripts: faults are injected into the requests of
 // client A, and the other clients act while a fault has stopped A.
+//
+// A lock has these scenarios. A read-write lock also has the first six with -rw (A reads), -wr and -rr.
+//
+//	free, again         A takes a free lock, once or twice
+//	contended, refused  B has the lock
+//	long, abandoned     a hold lasts for several leases; a holder has died
+//	long-wait           A waits for longer than libraries usually do
+//	restart             a hold lasts across a restart of the servers
+//	behind              if the lock renews: a waiter ahead of A is killed
+//	late-death          if the lock renews: a holder dies late, which shows renewals that add up
+//	latency             if the lock renews: slow replies in a hold of 35 s, which shows renewals that fall behind
+//	nested              if the lock is reentrant: A takes it again, releases it once, and must still hold it
+//
+// data.go lists the scenarios of caches, counters and registers.
 package scenario
 
 import (

@@ -1,6 +1,17 @@
 // Package operations tests the operations that a client program declares by itself. A Tester resets the stores,
 // performs serial runs, plays schedules through a gate, and lets package serial compare the results. It knows nothing
 // about what the operations mean.
+//
+// A run stores its scenario as a text with the preparation, the pair of operations, and the decisions:
+//
+//	buy +2h; buy | buy +two-keys; hold-commit at A INSERT-3f2a 1
+//
+// Some times do not move when time passes. In Redis, these are the ids of streams, and the server's clock in a user's
+// own container or beside PostgreSQL. In PostgreSQL, they are tables whose constraint or partition refuses the change,
+// arrays with several dimensions, and in a user's own container the tables that the run has not written.
+//
+// Real clients overlap whenever the server is slow between a statement and its commit. So the relay can put a single
+// statement of PostgreSQL into a transaction, and let B run before it commits.
 package operations
 
 import (
