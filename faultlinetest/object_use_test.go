@@ -276,6 +276,16 @@ func TestAFaultWaitsUntilItsNodeIsBack(t *testing.T) {
 	}
 }
 
+// Each restart takes so long that the test runs out of time before its last fault. The first one alone meets all rules
+// of coverage.
+func TestAnObjectHasNoVerdictWithoutItsLastFaults(t *testing.T) {
+	run, failure, _ := testShelf(t, &shelf{bootTime: 55 * time.Second}, func(o *shelfObject) { o.Test.Time, o.Test.Rate = 0, 25 })
+	namesFault := regexp.MustCompile(`kill-\d+ \(kill:one\) never started`).MatchString(failure)
+	if run.Verdict != checker.Unknown || !namesFault || len(run.Power.Missing) > 0 {
+		t.Errorf("got %v, with the missing coverage %q\n%s", run.Verdict, run.Power.Missing, failure)
+	}
+}
+
 // leased is a store with the nodes "a", "b" and "c". A node that is cut off answers reads with the values that it had,
 // until its lease has ended, and then for `overstay`. Writes at the other nodes wait for the end of that lease.
 type leased struct {

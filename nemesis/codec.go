@@ -115,7 +115,7 @@ func (s *Step) UnmarshalJSON(b []byte) error {
 	if err := strict(b, &j); err != nil {
 		return err
 	}
-	*s = Step{j.ID, j.Fault, j.Arg, time.Duration(j.At), time.Duration(j.For), j.After, j.When, j.Until, j.Targets, j.Opts, j.Seed, j.Done}
+	*s = Step{j.ID, j.Fault, j.Arg, time.Duration(j.At), time.Duration(j.For), j.After, j.When, j.Until, j.Targets, j.Opts, j.Seed, j.Done, false, false}
 	return nil
 }
 

@@ -58,6 +58,9 @@ type Step struct {
 	Seed    uint64
 	// Done is the result of the step, or nil if the step was not executed.
 	Done *Report
+
+	// inTour is set for the steps of a Tour, and isLongCut for its last one. Neither is stored.
+	inTour, isLongCut bool
 }
 
 // Rand returns a new random number generator seeded with s.Seed.

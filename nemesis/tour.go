@@ -56,11 +56,45 @@ func (p Plan) Tour(faults []Fault) Plan {
 		}
 	}
 	if hasLong {
-		long.At, long.Seed = free, long.Seed+1
+		long.At, long.Seed, long.isLongCut = free, long.Seed+1, true
 		steps, free = append(steps, long), free+long.For
+	}
+	for i := range steps {
+		steps[i].inTour = true
 	}
 	p.Steps, p.Time = numbered(steps), max(p.Time, free)
 	return p
+}
+
+// missedInTour returns why a step of a Tour has not happened, or nil. Coverage asks only that each kind of fault took
+// effect once, so a short cut would stand in for the long one. group is that step, or the steps of its burst, of which
+// one is enough. No fault could last beyond `latest`.
+func missedInTour(group []Step, latest time.Duration) error {
+	first := group[0]
+	hasHappened := func(s Step) bool {
+		if s.isLongCut {
+			return s.Done != nil && s.Done.Bit && s.Done.Start+s.For <= latest
+		}
+		return s.Done != nil && (s.Done.Bit || s.Done.Error == "") // a repetition may meet an idle link
+	}
+	if !first.inTour || slices.ContainsFunc(group, hasHappened) {
+		return nil
+	}
+	if first.Done != nil && first.Done.Bit {
+		return fmt.Errorf("%s started too late to last that long; repeat the test on an idle machine", first.nameInTour())
+	}
+	if first.Done != nil && first.Done.Error != "" {
+		return fmt.Errorf("%s never started: %s", first.nameInTour(), first.Done.Error)
+	}
+	return fmt.Errorf("%s never took effect", first.nameInTour())
+}
+
+// nameInTour returns what an error calls a step of a Tour.
+func (s Step) nameInTour() string {
+	if s.isLongCut {
+		return fmt.Sprintf("the long cut (%s for %v)", s.Spec(), s.For)
+	}
+	return fmt.Sprintf("%s (%s)", s.ID, s.Spec())
 }
 
 // turn tells apart the faults that a user asks for one by one. The other variants of a fault take turns.
