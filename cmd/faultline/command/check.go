@@ -86,8 +86,11 @@ verdict is unknown. The reason names the line, and the flag that settles it: --f
 Exit codes: 0 all valid, 1 at least one anomaly, 2 no anomaly but at least one unknown
 verdict, 254 bad input.`,
 		Example: `  faultline check runs/latest
+  faultline check --level promised runs/latest
   faultline check history.edn
   faultline check --html report.html store/latest
+  faultline check --level snapshot-isolation --ladder transactions.edn
+
   ./my-test | faultline check -
   faultline check --join client0.jsonl client1.jsonl
   faultline check --initial 0 registers.edn
@@ -95,10 +98,8 @@ verdict, 254 bad input.`,
   faultline check --op 0=put,1=get,2=delete porcupine.json
   faultline check --outcome ErrGone=absent,503=info,dequeue:-1=absent history.jsonl
   faultline check --reply incr=previous counter.jsonl
-  faultline check --level promised runs/latest
   faultline check --level causal --clients 10 history.edn
   faultline check --level eventual counter.edn
-  faultline check --level snapshot-isolation --ladder transactions.edn
   faultline check --ignore negative-value --initial 100 bank.edn
   faultline check --timeout 5s --memory 512MiB --json history.jsonl
   faultline check --client "python3 client.py" history.jsonl

@@ -245,18 +245,18 @@ func newRootCmd(env *Env) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "faultline",
 		Short: "Test the consistency of distributed systems under faults",
-		Long: `Faultline runs concurrent operations against a distributed system while it injects
-faults into the system's network, processes, clocks and disks. It records what every
-client saw, and checks whether the system kept its consistency guarantees.
+		Long: `Faultline tests whether a distributed system keeps its promises. It injects faults while clients
+use the system, and checks whether a correct system could have given the same answers.
 
-Exit codes: 0 valid, 1 anomalies found, 2 unknown (a limit was reached, nothing
-succeeded, or a fault did not take effect), 253 faultline crashed (no anomaly in the
-history up to then), 254 bad arguments or input, 255 the test could not be performed.`,
-		Example: `  faultline run                                 test the bundled Raft store for 10 s
-  faultline run --bug stale-read                the same with a planted bug: finds it, exit code 1
-  faultline run --system etcd --on docker --nemesis partition,kill,pause --time 30s
+Exit codes: 0 VALID or PASS, 1 INVALID or FAIL, 2 UNKNOWN (too little was tested), 253 faultline
+crashed, 254 bad input, 255 ERROR (the system could not be tested).`,
+		Example: `  faultline suite core             test a lock, a register and a cache on four systems
+  faultline suite mine.yaml        run your own list of tests, or compare configurations
+  faultline run --system etcd      run one test
+  faultline run --bug stale-read   see what a bug looks like; needs no Docker
+
   faultline hunt --system redis --client "python3 my_lock.py"
-  faultline check history.jsonl                 check a recorded history`,
+  faultline check history.jsonl    check a recorded history`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          noArgs,
@@ -278,6 +278,7 @@ history up to then), 254 bad arguments or input, 255 the test could not be perfo
 		env.completeFlags(c)
 		root.AddCommand(c)
 	}
+	addHelpFlags(root)
 	root.SetUsageFunc(env.printUsage)
 	root.SetHelpFunc(env.printHelp)
 	return root

@@ -36,6 +36,9 @@ partition stayed available. What the runs could not have shown is "not tested", 
 reason. --verbose adds all figures. --html also draws the models, latency against
 staleness, what each side of the partitions did, and a witness for each violation.
 
+To run several configurations under the same partitions and compare them in one step, write a
+suite file with 'compare: true'; see 'faultline suite --help'.
+
 Locks and caches get another table: what went wrong when the leader or a holder was cut
 off, in a crash, or with wrong clocks. Runs that differ only in their faults share a row.
 
@@ -49,7 +52,11 @@ worse than in the runs of that folder. --gate does the same for any figure of --
 Both need several runs on each side; if there are too few, compare prints how many
 to record. It exits with 2 if a test of the baseline is missing, or if a run was killed
 or has no verdict any more.`,
-		Example: `  faultline compare runs/etcd-register-*
+		Example: `  faultline run --system etcd --nemesis partition --runs runs/reads
+  faultline run --system etcd --nemesis partition --runs runs/reads --opt reads=serializable
+  faultline compare --html compare.html runs/reads
+
+  faultline compare runs/etcd-register-*
   faultline compare --html compare.html --baseline last-release/ runs/
   faultline compare --baseline last-release/ --gate "stale reads" runs/`,
 		Args: cobra.MinimumNArgs(1),

@@ -110,7 +110,7 @@ func TestShortAnswers(t *testing.T) {
 
 func TestHelpFitsAPager(t *testing.T) {
 	for _, c := range Root().Commands() {
-		out, _ := printed(c.Name(), "--help")
+		out, _ := printed(c.Name(), "--help-all")
 		_, flags, _ := strings.Cut(out, "Flags:") // examples are not wrapped, so that they can be pasted
 		description, _, _ := strings.Cut(out, "Usage:")
 		for line := range strings.SplitSeq(description+flags, "\n") {
@@ -144,7 +144,7 @@ func TestListsFitATerminal(t *testing.T) {
 }
 
 func TestHelpShowsEachFlagOnceAndTheMainOnesFirst(t *testing.T) {
-	out, _ := printed("run", "--help")
+	out, _ := printed("run", "--help-all")
 	_, flags, _ := strings.Cut(out, "\nFlags:\n")
 	if !strings.HasPrefix(strings.TrimSpace(flags), "--system ") {
 		t.Errorf("--system is not the first flag:\n%s", flags)

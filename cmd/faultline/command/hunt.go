@@ -43,28 +43,33 @@ func newHuntCmd(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "hunt",
 		Short: "Search a system, or your own application, lock or cache, for bugs",
-		Long: `Hunt performs random tests under which the system promises to be correct. It begins with a
-partition, a kill and a pause. Each run has many workloads, and random settings and faults; flags
-fix some of these choices. A cluster also gets rounds, which change who is connected as fast as it
-can react. In Docker, the hunt also starts the servers on the data folders that a kill or a power
-cut could leave. It tries each of these briefly, and then gives most time to what shows something new.
+		Long: `Hunt searches for bugs when you do not know which test would show them. It tries many
+workloads, settings and faults under which the system promises to be correct.
 
-With --client, it first tries every fault at every request of your program, and prints in
-which situations the program is safe. If the program
-declares its own operations, the hunt compares them with what they do one after the other.
+With --client, it tests your own lock, cache or application; 'faultline init' writes an example.
+It first tries every fault at every request of your program, and prints in which situations
+the program is safe. If the program declares its own operations, the hunt compares them with
+what they do one after the other.
+
+The search begins with a partition, a kill and a pause. Each run has many workloads, and random
+settings and faults; flags fix some of these choices. A cluster also gets rounds, which change
+who is connected as fast as it can react. In Docker, the hunt also starts the servers on the data
+folders that a kill or a power cut could leave. It tries each of these briefly, and then gives
+most time to what shows something new.
 
 Each cause is one finding: a bug, a known bug, or a design limitation of your program. At the
 end the hunt replays and shrinks each bug, and drafts a report.
 
 Exit codes: 0 valid, 1 a finding that is not accepted, 2 too little was tested, 253 faultline
 crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be performed.`,
-		Example: `  faultline hunt --system redis --client "python3 my_lock.py"
+		Example: `  faultline hunt --system etcd --version 3.5.12 --for 20m
+  faultline hunt --system redis --client "python3 my_lock.py"
   faultline hunt --system redis+postgres --client "python3 shop.py"
+  faultline hunt --system etcd --for 1h --ignore-known-bugs         fail only for new bugs
+
   faultline hunt --system postgres --client "python3 shop.py" --only redeem,redeem
-  faultline hunt --system etcd --version 3.5.12 --for 20m
   faultline hunt --system etcd --version 3.5.12 --for 20m --resume --against 3.7.3
   faultline hunt --system etcd --binary bin/etcd --for 20m          your own build
-  faultline hunt --system etcd --for 1h --ignore-known-bugs         fail only for new bugs
   faultline hunt --system etcd --for 1h --known accepted.yaml       fail only for other findings
   faultline hunt --system ./mystore.yaml --for 8h --shard 3/20      see 'faultline merge'
   faultline hunt --system ./mystore.yaml --stage crashes --for 2m   only crash states

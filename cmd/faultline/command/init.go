@@ -23,13 +23,7 @@ const initHelp = `With --client, init writes a lock of at most 20 lines into a n
 the helper that talks to faultline, and prints the commands that test it. Then replace the lock by
 your own. With --operations too, it writes a small application instead (default folder: myapp).
 
-With --custom, it writes a client program with its own operations and their model (default folder:
-myworkload), for the bundled Raft store.
-
-With --compose, it writes the system file faultline.yaml for the services of a Compose file
-(default folder: that of the file). Its guesses are marked by comments.
-
-Without these flags, it writes three files (default folder: mystore): a system file with comments,
+Without flags, init writes three files (default folder: mystore): a system file with comments,
 a small store in Python with a consistency bug, and its client. The example runs as it is, if
 Python 3 is installed. Then replace the store and the client by your own, in any language.
 
@@ -37,7 +31,13 @@ With --ci, it also writes a suite into the folder, and a workflow for GitHub Act
 Git repository. If the lock, the store or the system file exists already, it writes only these two.
 An application needs no suite: its workflow runs the hunt.
 
-With --ci --suite core, it writes only a workflow, which runs that included suite.`
+With --ci --suite core, it writes only a workflow, which runs that included suite.
+
+With --custom, it writes a client program with its own operations and their model (default folder:
+myworkload), for the bundled Raft store.
+
+With --compose, it writes the system file faultline.yaml for the services of a Compose file
+(default folder: that of the file). Its guesses are marked by comments.`
 
 func newInitCmd(env *Env) *cobra.Command {
 	var system, language, composeFile, suite string
@@ -48,13 +48,14 @@ func newInitCmd(env *Env) *cobra.Command {
 		Short: "Write a working example, to test your own application, lock or store",
 		Long:  initHelp,
 		Example: `  faultline init --client redis --language python
-  faultline init --client zookeeper --language java zklock
-  faultline init --client redis+postgres --operations --pytest
   faultline init --client postgres --operations --ci
-  faultline init --custom --language go
-  faultline init --compose compose.yaml --ci
   faultline init --ci --suite core
   faultline init
+
+  faultline init --client zookeeper --language java zklock
+  faultline init --client redis+postgres --operations --pytest
+  faultline init --custom --language go
+  faultline init --compose compose.yaml --ci
   faultline run --system mystore/store.yaml`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

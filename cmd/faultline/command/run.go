@@ -61,16 +61,17 @@ func newRunCmd(env *Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run",
 		Short: "Run one test: operations and faults, then a check and a report",
-		Long: `Run starts a cluster, performs the operations of a workload while faults act on the
-nodes, reverts the faults, removes the cluster, checks the recorded history and
-writes a report.
+		Long: `Run performs one test. It starts a cluster, and injects faults while clients perform the
+operations of a workload. Then it checks the recorded history, and writes a report.
 
 Without flags it tests the bundled Raft store on local processes for 10 seconds
 under partitions and kills; that needs neither Docker nor root.`,
 		Example: `  faultline run
-  faultline run --bug stale-read
+  faultline run --bug stale-read                the same with a planted bug
+  faultline run --system zookeeper --workload lock --nemesis partition,kill --time 30s
+  faultline run --system etcd --nemesis partition --opt reads=serializable
+
   faultline run --system etcd --on docker --nemesis partition,kill,pause --time 30s
-  faultline run --system etcd --on docker --nemesis partition --opt reads=serializable
   faultline run --system etcd --workload register,lock,cache --opt lock:ttl=2s
   faultline run --system redis --binary src/redis-server    your own build
   faultline run --system zookeeper --config zoo.cfg         your own settings
@@ -253,8 +254,9 @@ Options for connecting to running nodes, such as password-file, are not taken fr
 recorded run: repeat them with --opt. The same applies to the options of a system file
 that differ from their defaults.`,
 		Example: `  faultline replay runs/latest
-  faultline replay --image quay.io/coreos/etcd:v3.5.2 runs/latest
   faultline replay --system ./mystore.yaml runs/latest
+
+  faultline replay --image quay.io/coreos/etcd:v3.5.2 runs/latest
   faultline replay --nodes n1=10.0.0.1:6379 --opt password-env=REDIS_PASSWORD runs/latest`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -298,6 +300,7 @@ For safety, some settings are not taken from the recorded run. As with replay, p
 again with --image, --binary, --version, --system, --nodes, --target, --faults or --opt.`,
 		Example: `  faultline shrink runs/latest
   faultline shrink runs/latest --binary bin/etcd --against 3.6.16
+
   faultline shrink runs/latest --tries 10 --keep 0.3 --limit 20m`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

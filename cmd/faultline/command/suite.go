@@ -42,13 +42,26 @@ type suiteFlags struct {
 	base uint64
 }
 
-const suiteHelp = `'faultline suite core' tests a lock, a register and a cache on ZooKeeper, Redis, etcd and the
-bundled Raft store, in containers and under partitions. It ends with a grid that says what each
-system promises, what happened, and what Porcupine found. A weakness that the vendor documents
-is DOCUMENTED, and does not fail the suite. 'faultline init --ci --suite core' sets it up for CI.
+const suiteHelp = `Suite runs a list of tests. 'faultline suite core' tests a lock, a register and a cache on
+ZooKeeper, Redis, etcd and the bundled Raft store, in containers and under partitions.
+'faultline list suites' describes the other bundled suites.
 
-Suite also runs all tests of the given files. A case passes if its verdict and anomalies are
-the expected ones. 'faultline init --ci' writes a suite for your own lock or store.
+Your own suite is a YAML file. Its fields are named like the flags of 'faultline run':
+  name: mine
+  defaults: {system: etcd, nodes: 3}
+  runs:
+    - {name: default reads}
+    - {name: serializable reads, opts: {reads: serializable}, expect: invalid}
+
+A case must be valid, unless it has 'expect: invalid'. To compare the cases in one table instead,
+add the line 'compare: true', and leave out expect and nemesis. Each case then needs at least
+three nodes. 'faultline list systems NAME' shows the options for opts, and 'config: FILE' starts
+the servers of a case with your own settings.
+
+The suite core ends with a grid that says what each system promises, what happened, and what
+Porcupine found. A weakness that the vendor documents is DOCUMENTED, and does not fail the suite.
+'faultline init --ci --suite core' sets it up for CI, and 'faultline init --ci' writes a suite
+for your own lock or store.
 
 The bundled suites zookeeper, redis, etcd and raft test what the system promises about
 registers, locks, caches, sessions, watches and durability. They end with a table that shows
@@ -67,7 +80,7 @@ For example, a case about Sentinel ignores --opt mode=single.
 that your build replaces, without faults, with single workloads, fewer rounds and without each
 of your settings. The result says what the anomaly needs, and gives a short command that shows it.
 
-The suites models, locks and caches compare systems. 'faultline list suites' describes all suites.
+The suites models, locks and caches compare systems.
 
 Exit codes: 0 all cases were as expected, 1 a case failed, 2 a case had no verdict, 253 faultline
 crashed (--resume continues the suite), 254 bad input (nothing was run), 255 a test could
@@ -77,11 +90,14 @@ func newSuiteCmd(env *Env) *cobra.Command {
 	f := &suiteFlags{}
 	c := &cobra.Command{
 		Use:   "suite NAME|FILE.yaml…",
-		Short: "Run a list of tests that must pass, for example in CI",
+		Short: "Run a bundled list of tests such as core, or your own list",
 		Long:  suiteHelp,
 		Example: `  faultline suite core
+  faultline suite mine.yaml --junit junit.xml
+  faultline suite zookeeper --version 3.9.3    does this release keep its promises?
+  faultline suite redis --config redis.conf    what can your deployment lose?
+
   faultline suite core --case raft --bug stale-read
-  faultline suite zookeeper --version 3.9.3
   faultline suite etcd --binary bin/etcd --shrink 5m
   faultline suite redis --config redis.conf --config sentinel.conf
   faultline suite etcd --compose compose.yaml --known accepted.yaml

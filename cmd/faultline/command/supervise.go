@@ -16,8 +16,9 @@ import (
 // child process. In Go tests it returns false.
 func (env *Env) supervises(args []string) bool {
 	readers := []string{"check", "report", "compare", "merge"}
+	asksForHelp := func(flag string) bool { return flag == "--help" || flag == "-h" || flag == "--"+helpAll }
 	return env.harness == nil && len(args) > 0 && (runsTests(args) || slices.Contains(readers, args[0])) &&
-		slices.Equal(args, os.Args[1:]) && !slices.Contains(flagsOf(args), "--help") && !slices.Contains(flagsOf(args), "-h")
+		slices.Equal(args, os.Args[1:]) && !slices.ContainsFunc(flagsOf(args), asksForHelp)
 }
 
 // flagsOf returns the arguments that are flags.

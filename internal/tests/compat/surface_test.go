@@ -70,7 +70,7 @@ var (
 // the flag takes a value.
 func (s surface) commands(name string) {
 	s.add("command faultline", name)
-	_, help, _ := strings.Cut(s.run(0, name+" --help"), "\nUsage:")
+	_, help, _ := strings.Cut(s.run(0, name+" --help-all"), "\nUsage:")
 	rest, flags, _ := strings.Cut(help, "\nFlags:")
 	for _, m := range flagLine.FindAllStringSubmatch(flags, -1) {
 		if m[3] != "" {
