@@ -244,7 +244,7 @@ func modelFacts(r rundir.Results) (facts []fact) {
 			here = append(here, fact{"Not tested", c.standing.Claims[model].Why})
 		}
 		if c.standing.UnpromisedLinearizable {
-			here = append(here, fact{"Not promised", "linearizability, so a comparison does not place this run there"})
+			here = append(here, fact{"Not promised", "linearizability. It held in this run, but that may be luck, so a comparison does not count it"})
 		}
 		for _, f := range here {
 			if !slices.Contains(facts, f) && len(facts) < maxModelFacts {

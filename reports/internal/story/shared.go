@@ -35,7 +35,7 @@ func (t *teller) shared() []string {
 		t.inEach(t.keyClauses),
 		t.unusual(change, "the write is made %s", formWords),
 		t.unusual(change, "the write %s", ttlWords),
-		t.unusual(wrong, "the wrong answer is asked for %s", formWords),
+		t.unusual(wrong, "the request that gets the wrong answer is made %s", formWords),
 		t.sharedWays(),
 		firstOf(t.inEach(t.faultClauses), 1),
 		node,
@@ -233,7 +233,7 @@ func formWords(o history.Operation) string {
 	if o.Form == "" {
 		return ""
 	}
-	return "in the form “" + name(o.Form) + "”"
+	return "with the method “" + name(o.Form) + "”"
 }
 
 func ttlWords(o history.Operation) string {
