@@ -6,13 +6,17 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
 var (
 	markdownLink = regexp.MustCompile(`\]\(([^)\s:]+)\)`)
-	pageInCode   = regexp.MustCompile(`(?:^|[\s"(])(docs/[\w/-]+\.md(?:#[\w-]+)?)`)
+	pageInCode   = regexp.MustCompile(`(?:^|[\s"'(\x60]|\\[nt])(docs/[\w/-]+\.md(?:#[\w-]+)?)`)
+	// Results link to the manual with these two functions.
+	citedPage    = regexp.MustCompile(`citation\.Manual\(\) \+ "([^"]+)"`)
+	citedFinding = regexp.MustCompile(`citation\.Finding\("([^"]+)"\)`)
 	heading      = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	notInAnchor  = regexp.MustCompile(`[^\pL\pN _-]`)
 )
@@ -32,10 +36,14 @@ func TestLinks(t *testing.T) {
 		switch ext := filepath.Ext(path); {
 		case ext == ".md":
 			pattern, base = markdownLink, filepath.Dir(path)
-		case ext != ".go" && ext != ".yaml" && ext != ".yml" && ext != ".py" && path != "Makefile":
+		case !slices.Contains(strings.Fields(".go .yaml .yml .py .tmpl .json .mk"), ext) && path != "Makefile":
 			return nil
 		}
 		text, err := os.ReadFile(path)
+		if !strings.HasSuffix(path, "_test.go") && bytes.Contains(text, []byte("citation.")) {
+			text = citedPage.ReplaceAll(text, []byte(" docs/$1 "))
+			text = citedFinding.ReplaceAll(text, []byte(" docs/findings.md#$1 "))
+		}
 		if pattern == pageInCode && !bytes.Contains(text, []byte("docs/")) { // much faster than the pattern
 			return err
 		}
