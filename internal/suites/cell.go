@@ -10,6 +10,7 @@ import (
 	"github.com/faultline-dev/faultline/checker/cause"
 	"github.com/faultline-dev/faultline/checker/consistency"
 	"github.com/faultline-dev/faultline/checker/locks"
+	"github.com/faultline-dev/faultline/internal/base/flagadvice"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -134,7 +135,7 @@ func (c CaseSummary) happened(o Outcome) string {
 	case c.State == Untested:
 		return "could not be tested"
 	case c.State == Undecided, o.Results.Verdict == checker.Unknown && c.State.Allowed():
-		why := cmp.Or(c.Expect.untested(o.Results), verdict.Incomplete(o.Results), o.Results.Why())
+		why := flagadvice.AsFields(cmp.Or(c.Expect.untested(o.Results), verdict.Incomplete(o.Results), o.Results.Why()))
 		return joined("; ", "no verdict: "+checker.Short(strings.TrimSuffix(why, ".")), damage)
 	case damage == "" && c.State == Unexpected:
 		return c.Result()

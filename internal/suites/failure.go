@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/flagadvice"
 	"github.com/faultline-dev/faultline/reports"
 	"github.com/faultline-dev/faultline/reports/render"
 	"github.com/faultline-dev/faultline/reports/rundir"
@@ -45,7 +46,7 @@ func (c CaseSummary) failure() *Failure {
 	}
 	o := c.Runs[i]
 	f := &Failure{Failure: reports.FailureOf(o.source()), Folder: o.Folder}
-	f.Sentence = o.Why(c.Expect)
+	f.Sentence, f.Advice = o.Why(c.Expect), flagadvice.AsFields(f.Advice)
 	c.Test = c.Test.WithSeed(o.Seed)
 	f.Repeat = cmp.Or(f.Repeat, c.Test.Command("faultline"))
 	switch {

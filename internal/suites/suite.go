@@ -14,6 +14,8 @@ import (
 
 	"github.com/faultline-dev/faultline"
 	"github.com/faultline-dev/faultline/checker"
+	"github.com/faultline-dev/faultline/internal/base/badinput"
+	"github.com/faultline-dev/faultline/internal/base/flagadvice"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -229,7 +231,7 @@ func (s Suite) Validate(lab faultline.Lab) error {
 			err = fmt.Errorf("%w%s", err, comparisonHint)
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %s: %w", c.Pos, c.Name, err)
+			return badinput.Errorf("%s: %s: %s", c.Pos, c.Name, flagadvice.AsFields(err.Error()))
 		}
 	}
 	return nil

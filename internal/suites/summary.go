@@ -12,6 +12,7 @@ import (
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/anomaly"
+	"github.com/faultline-dev/faultline/internal/base/flagadvice"
 	"github.com/faultline-dev/faultline/internal/base/lists"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/internal/suites/deployment"
@@ -205,6 +206,8 @@ func (c CaseSummary) limits() (all render.Statements) {
 		for _, s := range reports.Limits(o.Results, o.Folder) {
 			if c.Expect.acceptance != nil {
 				s.Text = deployment.WithoutRemedies(s.Text)
+			} else {
+				s.Text, s.Next = flagadvice.AsFields(s.Text), flagadvice.AsFields(s.Next)
 			}
 			all = append(all, s)
 		}
@@ -308,9 +311,9 @@ func (o Outcome) Why(e Expect) string {
 			return "Not tested: " + o.Error
 		}
 		if why := e.untested(o.Results); why != "" && e.fits(o.Results) {
-			return why
+			return flagadvice.AsFields(why)
 		}
-		s := []string{reports.Sentence(o.Results) + ownSentence(o.Results) + e.brokenText(o.Results)}
+		s := []string{flagadvice.AsFields(reports.Sentence(o.Results)) + ownSentence(o.Results) + e.brokenText(o.Results)}
 		if e.breaksPromise(o.Results) {
 			s[0] = joined(" ", s[0], o.Results.Consistency.PromiseSentence(phrase.System(o.Results.System)))
 		}

@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/faultline-dev/faultline/internal/base/flagadvice"
 )
 
 var (
 	anyFlag    = regexp.MustCompile(`--[a-z]+(?:-[a-z]+)*`)
 	optionFlag = regexp.MustCompile(`--opt ([\w.-]*\w)(?:=([^\s,;)]*[^\s,;:.)]))?`)
-	// advice matches a remark in brackets, a further clause or a further sentence that names a flag.
-	advice = regexp.MustCompile(` \([^()\n]*--[a-z][^()\n]*\)|(?:[;.]|, or) [^;.()\n]*--[a-z][^;.()\n]*`)
 )
 
 // WithoutFlags replaces the command's flags in a message by what a Go test has in their place. fields has that for
@@ -19,14 +19,13 @@ var (
 // fields lacks belong to other programs, and stay.
 func WithoutFlags(message string, fields map[string]string) string {
 	message = strings.ReplaceAll(message, "faultline hunt --client", "faultlinetc.Hunt")
-	message = advice.ReplaceAllStringFunc(message, func(text string) string {
-		for _, flag := range anyFlag.FindAllString(text, -1) {
-			if field, isOurs := fields[flag]; isOurs && field == "" {
-				return ""
-			}
+	var lacking []string
+	for flag, field := range fields {
+		if field == "" {
+			lacking = append(lacking, flag)
 		}
-		return text
-	})
+	}
+	message = flagadvice.Without(message, lacking...)
 	message = optionFlag.ReplaceAllStringFunc(message, func(flag string) string {
 		match := optionFlag.FindStringSubmatch(flag)
 		name, value := match[1], match[2]

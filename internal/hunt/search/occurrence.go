@@ -10,12 +10,18 @@ import (
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/anomaly"
 	"github.com/faultline-dev/faultline/cluster"
+	"github.com/faultline-dev/faultline/internal/base/flagadvice"
 	"github.com/faultline-dev/faultline/internal/explain/findings"
 	"github.com/faultline-dev/faultline/internal/run/runner"
 	"github.com/faultline-dev/faultline/nemesis"
 	"github.com/faultline-dev/faultline/reports/rundir"
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
+
+// withHuntFlags removes the advice from a run's message that needs a flag which `faultline hunt` lacks.
+func withHuntFlags(message string) string {
+	return flagadvice.Without(message, "--interval", "--level", "--max-outage", "--engine")
+}
 
 // CaseOf returns the case of a stored or an unstored run. failed is the error of the run.
 func CaseOf(search string, run runner.Outcome, failed error) findings.Case {
@@ -27,7 +33,7 @@ func CaseOf(search string, run runner.Outcome, failed error) findings.Case {
 	if c.Outcome == verdict.Passed && len(c.Shown) > 0 { // design limitations that the promise allows
 		c.Outcome = verdict.Documented
 	}
-	c.Why, c.Failovers = OneLine(c.Why), run.Failovers
+	c.Why, c.Failovers = OneLine(withHuntFlags(c.Why)), run.Failovers
 	c.IgnoresTTL = run.IgnoresTTL
 	for _, s := range Executed(run.Folder).Steps {
 		relevant := faultOf(run.Results, s.ID).Relevant

@@ -119,7 +119,11 @@ func RecordResult[C any](c *Core, s Learner[C], tried C, r Result) error {
 	}
 	e := Entry{Cases: []findings.Case{r.Case}}
 	if r.Run.Folder != "" {
-		e.Limits = render.TallyOf(reports.Limits(r.Run.Results, r.Run.Folder))
+		limits := reports.Limits(r.Run.Results, r.Run.Folder)
+		for i, limit := range limits {
+			limits[i].Text = withHuntFlags(limit.Text)
+		}
+		e.Limits = render.TallyOf(limits)
 	}
 	c.Lock()
 	defer c.Unlock()
