@@ -28,11 +28,13 @@ type Compose struct {
 	PasswordEnv string
 	SetPassword func(string)
 
-	// Environment.Compose sets the next three fields. Variables has the values that the files take from the environment
+	// Environment.Compose sets the next four fields. Variables has the values that the files take from the environment
 	// and from files of variables, some of which are secret. Inputs are the files and folders that a run copies or builds.
 	Services  []Service
 	Variables map[string]string
 	Inputs    []string
+	// Differences lists all that a run ignores or changes.
+	Differences conffile.Differences
 	// Amend returns what gives a service the lines of the option config, or why nothing does. It may be nil.
 	Amend func(s Service, config string) (Amendment, error)
 }

@@ -37,6 +37,7 @@ func withRoles(s clients.System, o options.Values) (clients.System, error) {
 	}
 	loaded := *s.Startup.Compose
 	loaded.Services, loaded.Variables, loaded.Inputs = project.Roles(), project.Variables(), project.Inputs()
+	loaded.Differences = project.Differences
 	s.Startup.Compose, s.File.Secrets = &loaded, project.Secrets
 	if project.Password != "" {
 		loaded.SetPassword(project.Password)

@@ -81,8 +81,8 @@ func TestTheServerGetsEachFileUnchangedAtItsPath(t *testing.T) {
 	if got := fmt.Sprint(pods[0].Home.Addresses, slices.Collect(maps.Values(pods[0].Home.Listens))); got != "[192.0.2.1] [192.0.2.1:7000]" {
 		t.Errorf("got %s", got)
 	}
-	if s.Config.Deployment.Changes != nil {
-		t.Errorf("got %q", s.Config.Deployment.Details())
+	if s.Config.Deployment.Differences != nil {
+		t.Errorf("got %q", s.Config.Deployment.Differences.Sentences())
 	}
 }
 
@@ -206,7 +206,7 @@ func TestTheFilesDecideTheNodes(t *testing.T) {
 }
 
 func TestEachChangeIsListedWithItsReason(t *testing.T) {
-	got := strings.Join(mustDeploy(t, "etcd", etcdUnit, etcdVariables).Config.Deployment.Details(), "\n")
+	got := strings.Join(mustDeploy(t, "etcd", etcdUnit, etcdVariables).Config.Deployment.Differences.Changes(), "\n")
 	for _, want := range []string{
 		"The test uses no TLS:\n", "n1, n2, n3: leaves out etcd:7 “ETCD_PEER_CERT_FILE=/etc/peer.crt”",
 		"One file stands for several nodes:\n", "n2: changes etcd:2 to “ETCD_NAME=b”",
@@ -217,9 +217,9 @@ func TestEachChangeIsListedWithItsReason(t *testing.T) {
 	}
 }
 
-func TestAScriptThatCannotBeFollowedLeavesAGap(t *testing.T) {
+func TestAScriptThatCannotBeFollowedIsADifference(t *testing.T) {
 	s := mustDeploy(t, "zookeeper", strings.Replace(zooKeeperChart, "exec zkServer.sh", "vault read x; exec zkServer.sh", 1))
-	if got := strings.Join(s.Config.Deployment.Gaps, " "); !strings.Contains(got, "cannot tell what vault does") {
+	if got := strings.Join(s.Config.Deployment.Differences.Open().Sentences(), " "); !strings.Contains(got, "needs vault") {
 		t.Errorf("got %q", got)
 	}
 }

@@ -28,7 +28,15 @@ type File struct {
 	Name string
 	// Origins has the place of each row if the text is not the whole file at Path, and is nil otherwise.
 	Origins Lines
+	// Saved says how the file's bytes differ from Text, as in "UTF-16". It is "" if they do not.
+	Saved string
+	// IsReadOnly is set for a file that a pod mounts from a ConfigMap or a Secret. IsKept is set if a new pod finds the file
+	// as the old one has left it.
+	IsReadOnly, IsKept bool
 }
+
+// WindowsLineEnds is the value of File.Saved that most servers accept.
+const WindowsLineEnds = "CRLF line ends"
 
 // Origin returns the place of a row, of which the first is 1.
 func (f File) Origin(row int) Line {
@@ -104,14 +112,14 @@ func Paths(list string) (paths []string) {
 func ReadAll(list string) ([]File, error) {
 	all := Named(list)
 	for i, f := range all {
-		text, err := read(f.Path)
+		text, saved, err := read(f.Path)
 		if pathError, ok := errors.AsType[*os.PathError](err); ok {
 			err = pathError.Err
 		}
 		if err != nil {
 			return nil, fmt.Errorf("--config %s: %w", f, err)
 		}
-		all[i].Text = text
+		all[i].Text, all[i].Saved = text, saved
 	}
 	return all, nil
 }
@@ -119,29 +127,39 @@ func ReadAll(list string) ([]File, error) {
 // SizeMax is about ten times the size of the redis.conf that Redis ships.
 const SizeMax = 1 << 20
 
-func read(path string) (string, error) {
+func read(path string) (_, saved string, _ error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	if !info.Mode().IsRegular() { // each run reads it again, which a pipe does not allow
-		return "", errors.New("expected a regular file")
+		return "", "", errors.New("expected a regular file")
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	defer f.Close()
 	content, err := io.ReadAll(io.LimitReader(f, SizeMax+1))
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	text, err := charset.Decode(content)
 	if len(content) > SizeMax || bytes.ContainsRune(text, 0) {
-		return "", errors.New("expected a text file of at most 1 MiB")
+		return "", "", errors.New("expected a text file of at most 1 MiB")
 	}
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
-	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text)), nil
+	switch {
+	case bytes.ContainsRune(content, 0):
+		saved = "the encoding UTF-16"
+	case !bytes.Equal(text, content):
+		saved = "a byte order mark"
+	case bytes.Count(text, []byte("\r")) > bytes.Count(text, []byte("\r\n")):
+		saved = "CR line ends"
+	case bytes.ContainsRune(text, '\r'):
+		saved = WindowsLineEnds
+	}
+	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text)), saved, nil
 }

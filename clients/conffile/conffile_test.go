@@ -29,7 +29,7 @@ func TestAFileReadsTheSameHoweverItWasSaved(t *testing.T) {
 		"UTF-16 from big": "\xfe\xff\x00a\x00 \x001\x00\n\x00b\x00 \x002\x00\n",
 	} {
 		files, err := conffile.ReadAll("n2=" + saved(t, content))
-		if err != nil || files[0].Text != "a 1\nb 2\n" || files[0].Node != 2 {
+		if err != nil || files[0].Text != "a 1\nb 2\n" || files[0].Node != 2 || (files[0].Saved == "") != (name == "clean") {
 			t.Errorf("%s: got %+v, %v", name, files, err)
 		}
 	}

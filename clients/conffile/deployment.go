@@ -23,7 +23,7 @@ const (
 
 // A Deployment is what a system knows about servers that an operator has configured.
 type Deployment struct {
-	// Account is empty for a Compose file, whose servers run as they are.
+	// Account has only the Differences for a Compose file.
 	Account
 
 	// Options are those with which clients use these servers safely, and under which their losses show.
@@ -65,10 +65,13 @@ type Deployment struct {
 	Key func(line string) string
 }
 
-// Alarms returns all that an operator should know before any test: the warnings, the gaps, and the flaws that need no sign.
-// A timer that is only slow is no reason for alarm.
+// Alarms returns the warnings, and the flaws that need no sign. A timer that is only slow is no reason for alarm.
+// If faultline could not read a part of the files, it cannot know that the rest is wrong.
 func (d Deployment) Alarms() (all []string) {
-	texts := slices.Concat(d.Warnings, d.Gaps)
+	if len(d.Differences.Where(Kind.Misleads)) > 0 {
+		return nil
+	}
+	texts := slices.Clone(d.Warnings)
 	for _, f := range d.Flaws {
 		if f.Sign == "" && !slices.Equal(f.Harms, []Damage{LongOutage}) {
 			texts = append(texts, f.Text)

@@ -30,6 +30,7 @@ func kind() deployed.Kind {
 	return deployed.Kind{
 		Name: "etcd", Programs: regexp.MustCompile(`^etcd$`), Images: regexp.MustCompile(`^etcd(-a[mr]\w+)?$`),
 		Usual: "its configuration file, its unit with the file of its variables, or its manifest",
+		Alive: regexp.MustCompile(`tcpSocket|/livez|serializable=true`),
 	}
 }
 

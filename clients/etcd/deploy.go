@@ -38,7 +38,8 @@ func deploy(r conffile.Request) (clients.System, error) {
 	if err != nil {
 		return clients.System{}, err
 	}
-	return deployOf(in)
+	system, err := deployOf(in)
+	return system, in.Explain(err)
 }
 
 func deployOf(in *deployed.Input) (clients.System, error) {
@@ -60,7 +61,8 @@ func deployOf(in *deployed.Input) (clients.System, error) {
 		return clients.System{}, err
 	}
 	for _, p := range d.programs {
-		p.RemoveKeys(deployed.OwnMachine, `discovery.*|.*distributed-tracing.*|auth-token`)
+		p.RemoveKeys(conffile.Extensions, `discovery(-srv|-endpoints)?`)
+		p.RemoveKeys(conffile.Container, `discovery.*|.*distributed-tracing.*|auth-token`)
 	}
 	d.place(in.Pods() > 0, discovers)
 	if d.homes, err = d.machines.Homes(d.areOne()); err != nil {
@@ -68,12 +70,14 @@ func deployOf(in *deployed.Input) (clients.System, error) {
 	}
 	for _, p := range d.programs {
 		d.folders = append(d.folders, foldersOf(p))
+		about.Warnings = append(about.Warnings, d.notePlace(p)...)
+		p.Needs("quota-backend-bytes")
 	}
 	warnings := about.Warnings
 	about.Account = in.Account(d.programs, essential, fixed)
 	about.Nodes, about.Warnings = d.machines.Describe(), warnings
 	if count == 1 && in.Nodes == 0 {
-		about.Notes = append(about.Notes, "The files list no other member; if yours has some, pass their files too, or add --nodes 3.")
+		about.Note("The files list no other member; if yours has some, pass their files too, or add --nodes 3.")
 	}
 	return d.system(about), nil
 }
@@ -86,12 +90,11 @@ func (d *deployment) readUpTo(in *deployed.Input, count int, about *conffile.Dep
 			return err
 		}
 		for _, l := range p.Settings.Where(deployed.HasKey(urlKeys + "|" + initialCluster)) {
-			p.Update(deployed.NoTLS, l, strings.ReplaceAll(l.Value, "https://", "http://"))
+			p.Update(conffile.TLS, l, strings.ReplaceAll(l.Value, "https://", "http://"))
 		}
-		p.RemoveKeys(deployed.NoTLS, `.*(cert|key|ca|crl)-file|.*cert-auth|.*auto-tls|.*cert-allowed-.*|.*-transport-security|`+
+		p.RemoveKeys(conffile.TLS, `.*(cert|key|ca|crl)-file|.*cert-auth|.*auto-tls|.*cert-allowed-.*|.*-transport-security|`+
 			`cipher-suites|tls-.*|self-signed-cert-validity`)
-		p.RemoveKeys(deployed.ReadsLog, `debug|log.*|enable-log-rotation`)
-		p.RemoveKeys("The test uses only the API of version 3", `(experimental-)?enable-v2.*|proxy.*`)
+		p.RemoveKeys(conffile.Logs, `logger|log-(outputs|level|format|rotation.*)|enable-log-rotation`)
 		d.programs, about.Warnings = append(d.programs, p), append(about.Warnings, warnings...)
 	}
 	return nil
@@ -110,10 +113,10 @@ func foldersOf(p *deployed.Program) []deployed.Folder {
 
 func (d *deployment) system(about conffile.Deployment) clients.System {
 	if d.areOne() {
-		about.Notes = append(about.Notes, deployed.OnOneMachine)
+		about.Note(deployed.OnOneMachine)
 	}
 	if slices.ContainsFunc(d.programs, hasJoined) {
-		about.Notes = append(about.Notes, "The files are those of a cluster that exists, so faultline first founds one with all members. "+
+		about.Note("The files are those of a cluster that exists, so faultline first founds one with all members. " +
 			"A member that has lost its data starts with its own flags.")
 	}
 	if len(d.programs) > 1 {

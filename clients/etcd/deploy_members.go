@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/clients/internal/deployed"
 )
 
@@ -138,7 +139,7 @@ func (d *deployment) place(arePods, discovers bool) {
 			adapt(p, d.machines[i], own[i], isGrown)
 		}
 		if isGrown || discovers {
-			p.Set(deployed.LacksPlace, initialCluster, listOf(own))
+			p.Set(conffile.Repaired, initialCluster, listOf(own))
 		}
 		hosts, port := hostsIn(p.Settings.Value(listenClients), clientNumber)
 		d.machines[i].Listens(clientPort, hosts, port)
@@ -159,9 +160,9 @@ func (d *deployment) claim(m *deployed.Machine, urls string) {
 // adapt turns the settings of another member into those of e. The files of a single member may have only loopback
 // addresses, so isGrown replaces those for peers.
 func adapt(p *deployed.Program, m *deployed.Machine, e entry, isGrown bool) {
-	why := deployed.StandsForAll
+	why := conffile.SharedFile
 	if _, hasName := p.Settings.Last(nameKey); !hasName || isGrown {
-		why = deployed.LacksPlace
+		why = conffile.Repaired
 	}
 	_, port := hostsIn(e.url, peerNumber)
 	for _, l := range p.Settings.Where(deployed.HasKey(urlKeys)) {
@@ -177,15 +178,32 @@ func adapt(p *deployed.Program, m *deployed.Machine, e entry, isGrown bool) {
 			}
 			urls = append(urls, text)
 		}
-		if l.Key != advertisePeers && (l.Key != listenPeers || why != deployed.LacksPlace) {
+		if l.Key != advertisePeers && (l.Key != listenPeers || why != conffile.Repaired) {
 			p.Update(why, l, strings.Join(slices.Compact(urls), ","))
 		}
 	}
 	p.Set(why, nameKey, e.name)
 	p.Set(why, advertisePeers, e.url)
-	if why == deployed.LacksPlace {
+	if why == conffile.Repaired {
 		p.Set(why, listenPeers, fmt.Sprint("http://0.0.0.0:", port))
 	}
+}
+
+// notePlace notes a member whose address does not last. It warns if the member's own lines contradict each other.
+func (d *deployment) notePlace(p *deployed.Program) (warnings []string) {
+	advertised, isSet := p.Settings.Last(advertisePeers)
+	hosts, _ := hostsIn(advertised.Value, peerNumber)
+	if p.HasNewAddress && len(d.programs) > 1 && slices.ContainsFunc(hosts, deployed.IsAddress) {
+		p.Differs(conffile.PodAddress, "the members remember each other's IP addresses. A new pod gets another one, but in the test it does not.", "")
+	}
+	list, _ := p.Settings.Last(initialCluster)
+	for _, e := range entriesIn(list.Value) {
+		if own, _ := hostsIn(e.url, peerNumber); isSet && e.name == p.Settings.Value(nameKey) && !slices.Equal(own, hosts) {
+			warnings = append(warnings, fmt.Sprintf("%s lists the member %s at %s, but its %s (%s) have %s. etcd starts only if both lead to "+
+				"the same address.", list.Place(), e.name, strings.Join(own, ", "), advertisePeers, advertised.Place(), strings.Join(hosts, ", ")))
+		}
+	}
+	return warnings
 }
 
 // areOne reports whether all members are on one machine.

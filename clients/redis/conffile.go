@@ -27,6 +27,7 @@ func kind() deployed.Kind {
 	return deployed.Kind{
 		Name: "Redis", Programs: regexp.MustCompile(`^(redis|valkey)-(server|sentinel)$`),
 		Images: regexp.MustCompile(`^(redis|valkey)(-sentinel|-cluster|-stack-server)?$`), Usual: "redis.conf, and sentinel.conf if you have one",
+		Alive: regexp.MustCompile(`(?i)tcpSocket|\bping\b`),
 	}
 }
 
@@ -292,7 +293,7 @@ func removeRepeated(p *deployed.Program) {
 	for _, l := range p.In(p.Main).Named("user", "rename-command") {
 		last[identity(l)] = l
 	}
-	p.Remove("A later file replaces a line", func(l conffile.Line) bool {
+	p.Remove(conffile.SharedFile, func(l conffile.Line) bool {
 		later, repeats := last[identity(l)]
 		return repeats && l.In == p.Main && later.Place() != l.Place() && (later.Path != l.Path || p.Pod != nil)
 	})

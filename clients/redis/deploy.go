@@ -58,7 +58,8 @@ func deploy(r conffile.Request) (clients.System, error) {
 	if err != nil {
 		return clients.System{}, err
 	}
-	return d.read(in)
+	system, err := d.read(in)
+	return system, in.Explain(err)
 }
 
 func (d *deployment) read(in *deployed.Input) (clients.System, error) {
@@ -92,10 +93,14 @@ func (d *deployment) read(in *deployed.Input) (clients.System, error) {
 	for _, p := range programs {
 		d.admit(p, slices.ContainsFunc(programs, needsLogin))
 		d.folders[p] = p.FolderOf("dir", setting(p.Settings, "dir"))
+		d.notePod(p)
 	}
 	about := usualDeployment()
 	about.Account = in.Account(programs, essential, fixed)
-	about.Nodes, about.Notes, about.Warnings = d.machines().Describe(), d.notes, d.warnings
+	about.Nodes, about.Warnings = d.machines().Describe(), d.warnings
+	for _, note := range d.notes {
+		about.Note(note)
+	}
 	return d.system(about), nil
 }
 
@@ -146,13 +151,15 @@ func (d *deployment) readUpTo(in *deployed.Input, count int) error {
 // fitToContainer changes what no container can do.
 func fitToContainer(p *deployed.Program) {
 	if port := setting(p.Settings, "tls-port"); port != "" && setting(p.Settings, "port") == "0" || isOn(p.Settings, "tls-replication") {
-		p.Set(deployed.NoTLS, "port", cmp.Or(port, strconv.Itoa(portOf(p))))
+		p.Set(conffile.TLS, "port", cmp.Or(port, strconv.Itoa(portOf(p))))
 	}
-	p.RemoveKeys(deployed.NoTLS, `tls-.*|cluster-announce-tls-port`)
-	p.RemoveKeys(deployed.OwnMachine, `loadmodule|sentinel .*-script|.*[-_]cpulist|locale-collate|unixsocketgroup`)
+	p.RemoveKeys(conffile.TLS, `tls-.*|cluster-announce-tls-port`)
+	p.RemoveKeys(conffile.Extensions, `loadmodule|sentinel .*-script`)
+	p.RemoveKeys(conffile.Container, `.*[-_]cpulist|locale-collate|unixsocketgroup`)
+	noteDaemon(p)
 	for _, quiet := range [][3]string{{"daemonize", "no"}, {"supervised", "no"}, {"logfile", `""`}, {"loglevel", "notice"}, {"log-format", "legacy"}} {
 		if own, isSet := p.Settings.Last(quiet[0]); isSet && word(own, 0) != conffile.Unquote(quiet[1]) {
-			p.Update(deployed.ReadsLog, own, quiet[1])
+			p.Update(conffile.Logs, own, quiet[1])
 		}
 	}
 	optional := func(host string) string {
@@ -162,7 +169,7 @@ func fitToContainer(p *deployed.Program) {
 		return host
 	}
 	if l, isSet := p.Settings.Last("bind"); isSet {
-		p.Update("The containers have only IPv4", l, strings.ReplaceAll(withHosts(l, optional), "--", "-"))
+		p.Update(conffile.Container, l, strings.ReplaceAll(withHosts(l, optional), "--", "-"))
 	}
 }
 
@@ -176,12 +183,12 @@ func (d *deployment) watchOne(p *deployed.Program) error {
 		return fmt.Errorf("%s: expected \"sentinel monitor NAME HOST PORT QUORUM\"", monitors[0].Place())
 	}
 	d.name = cmp.Or(d.name, word(monitors[0], 0))
-	p.Remove("A test has only one primary", func(l conffile.Line) bool {
+	p.Remove(conffile.Services, func(l conffile.Line) bool {
 		isWatched := slices.ContainsFunc(monitors[1:], func(other conffile.Line) bool { return word(other, 0) == word(l, 0) })
 		return isForSentinel(l) && isWatched && word(l, 0) != word(monitors[0], 0)
 	})
 	if p.Program == "" && p.Pod != nil && !deployed.IsAddress(word(monitors[0], 1)) { // the script of such a chart sets it
-		p.Default(deployed.LacksPlace, "sentinel resolve-hostnames", "yes")
+		p.Default(conffile.Repaired, "sentinel resolve-hostnames", "yes")
 	}
 	return nil
 }
@@ -212,10 +219,10 @@ func (d *deployment) admit(p *deployed.Program, withLogin bool) {
 		if name := setting(p.Settings, aclFile); name != "" {
 			in = inFolder(p, name)
 		}
-		p.SetIn("Faultline's clients log in as a further user", in, "user", fmt.Sprintf("%s on >%s ~* &* +@all", ownUser, ownPassword))
+		p.SetIn(conffile.Access, in, "user", fmt.Sprintf("%s on >%s ~* &* +@all", ownUser, ownPassword))
 	}
-	if len(d.nodes) > 1 && !needsLogin(p) && !isSentinel(p) && !d.areOne() {
-		p.Default("Without a password or protected-mode, a server refuses other machines, except in Redis's container image", "protected-mode", "no")
+	if len(d.nodes) > 1 && !needsLogin(p) && !isSentinel(p) && !d.areOne() && p.UnitType == "" {
+		p.Default(kindOfUnprotecting(p), "protected-mode", "no")
 	}
 }
 
@@ -252,7 +259,7 @@ func (d *deployment) asksForLogin(o options.Values) bool {
 
 func (d *deployment) describe(about *conffile.Deployment) {
 	if d.areOne() {
-		about.Notes = append(about.Notes, deployed.OnOneMachine)
+		about.Note(deployed.OnOneMachine)
 	}
 	for i, n := range d.nodes {
 		if len(d.servers()) < len(d.nodes) {

@@ -103,6 +103,10 @@ const usualSentinels, usualCluster = 3, 6
 func (d *deployment) count(in *deployed.Input, remembered layout) (int, error) {
 	usual := map[string]int{single: 1, replicated: 2, sentinel: usualSentinels, clustered: usualCluster}[d.mode]
 	described := max(len(remembered.hosts), len(d.shards))
+	if quorum := numberOf(deployed.Gather(d.watchers(), monitor), monitor, 0); in.Nodes == 0 && in.Described() < 2 && len(remembered.watching) > 2*quorum {
+		in.AddsMachines(fmt.Sprintf("The file remembers %d sentinels, which is more than its quorum of %d suggests. The test starts them all.",
+			len(remembered.watching), quorum), "Pass the number of machines that exist with --nodes.")
+	}
 	if in.Described() > 1 {
 		described = max(described, in.Described())
 	}
@@ -162,7 +166,7 @@ func (d *deployment) place(remembered layout) {
 	}
 	d.first = max(0, d.first)
 	for _, host := range targets {
-		d.machines().Claim(d.nodes[d.first].Machine, host)
+		d.claimForPrimary(host)
 	}
 	for i, host := range remembered.hosts {
 		d.claimForNext(host, func(n node) bool { return (n.server != nil) == (i < remembered.servers) })
@@ -178,6 +182,21 @@ func (d *deployment) place(remembered layout) {
 			}
 		}
 	}
+}
+
+// claimForPrimary gives the primary a host at which the others look for it. A second name or address may be a wrong one.
+func (d *deployment) claimForPrimary(host string) {
+	primary := d.nodes[d.first]
+	isOther := func(own string) bool {
+		isLongForm := !deployed.IsAddress(host) && (strings.HasPrefix(own, host+".") || strings.HasPrefix(host, own+"."))
+		return deployed.IsAddress(own) == deployed.IsAddress(host) && !isLongForm
+	}
+	i := slices.IndexFunc(primary.Hosts, isOther)
+	if i >= 0 && primary.Pod == nil && primary.server != nil && deployed.IsMachine(host) && d.machines().Owner(host) == nil {
+		primary.server.Differs(conffile.Machines, fmt.Sprintf("The files have both %s and %s for the primary, so the test gives it both.",
+			primary.Hosts[i], host), "If one is wrong, correct it.")
+	}
+	d.machines().Claim(primary.Machine, host)
 }
 
 func (n node) serverLine(key string) (conffile.Line, bool) {
@@ -260,7 +279,7 @@ func (d *deployment) adapt(n node) {
 	for _, p := range n.programs() {
 		for _, l := range p.Settings.Where(deployed.HasKey(ownHosts)) {
 			if l.Node == 0 && !d.areOne() {
-				p.Update(deployed.StandsForAll, l, withHosts(l, n.Instead))
+				p.Update(conffile.SharedFile, l, withHosts(l, n.Instead))
 			}
 		}
 	}
@@ -312,13 +331,13 @@ func (d *deployment) adaptServer(n node) string {
 	case d.mode == clustered:
 		isPrimary = n.Number <= d.primaries
 	case isPrimary && replicates && l.Node == 0:
-		n.server.RemoveKeys(deployed.StandsForAll, replicaOf)
+		n.server.RemoveKeys(conffile.SharedFile, replicaOf)
 	case !isPrimary && !replicates && hasSharedFile:
 		host := primary.Host()
 		if d.areOne() && primary.Hosts == nil {
 			host = "127.0.0.1"
 		}
-		n.server.Set(deployed.StandsForAll, replicaOf, host+" "+strconv.Itoa(portOf(primary.server)))
+		n.server.Set(conffile.SharedFile, replicaOf, host+" "+strconv.Itoa(portOf(primary.server)))
 	}
 	if isPrimary {
 		return fmt.Sprint("a primary on port ", portOf(n.server))
@@ -335,8 +354,8 @@ func (d *deployment) adaptSentinel(n node) {
 		d.hasOwner = d.hasOwner || isShared(p)
 		return
 	}
-	p.RemoveKeys(deployed.StandsForAll, "sentinel myid|"+knownSentinel)
+	p.RemoveKeys(conffile.SharedFile, "sentinel myid|"+knownSentinel)
 	if i >= 0 && word(known[i], 3) != "" {
-		p.Set(deployed.StandsForAll, "sentinel myid", word(known[i], 3))
+		p.Set(conffile.SharedFile, "sentinel myid", word(known[i], 3))
 	}
 }

@@ -28,6 +28,7 @@ func kind() deployed.Kind {
 	return deployed.Kind{
 		Name: "ZooKeeper", Programs: regexp.MustCompile(`^(zkServer\.sh|zookeeper-server-start(\.sh)?|java)$`),
 		Images: regexp.MustCompile(`^zookeeper$`), Usual: "zoo.cfg, and java.env if you have one",
+		Alive: regexp.MustCompile(`tcpSocket|\bruok\b`),
 	}
 }
 
@@ -56,7 +57,7 @@ func syntax() deployed.Syntax {
 var (
 	// property matches a line of zoo.cfg. As in all property files of Java, a colon or a space may stand for the equals sign.
 	property = regexp.MustCompile(`^([^\s=:]*)\s*[=:]?\s*(.*)$`)
-	escape   = regexp.MustCompile(`\\(.)`)
+	escape   = regexp.MustCompile(`\\(u[[:xdigit:]]{4}|.)`)
 	plainKey = regexp.MustCompile(`^[\w.-]+$`)
 	// plainProperty matches the properties of the JVM that ZooKeeper reads without its prefix.
 	plainProperty = regexp.MustCompile(`^-D(jute|znode|fsync|readonlymode|electionPort|sun\.net\.inetaddr)\b`)
@@ -73,8 +74,16 @@ func isSetting(l conffile.Line) bool { return settingKey.MatchString(l.Key) }
 // parsed returns a line with its key and its value.
 func parsed(l conffile.Line) conffile.Line {
 	parts := property.FindStringSubmatch(l.Text)
-	l.Key, l.Value = parts[1], escape.ReplaceAllString(parts[2], "$1")
+	l.Key, l.Value = parts[1], escape.ReplaceAllStringFunc(parts[2], unescaped)
 	return l
+}
+
+// unescaped returns what Java makes of an escape. So C:\tools begins with a tab after its colon.
+func unescaped(text string) string {
+	if plain, err := strconv.Unquote(`"` + text + `"`); err == nil && strings.ContainsAny(text[1:2], "tnrfu") {
+		return plain
+	}
+	return text[1:]
 }
 
 // A server is the program of one node.
@@ -113,11 +122,6 @@ func readServer(in *deployed.Input, number int) (s server, _ error) {
 	return s, cmp.Or(err, deployed.AreForDifferentNodes(s.Settings.Named("clientPort", "clientPortAddress", "dataDir")))
 }
 
-// isScript reports whether zkEnv.sh would read a file. Docker reads other files of variables, which need no quotes.
-func isScript(f conffile.File) bool {
-	return f.Name == "java.env" || slashed.Ext(f.Name) == ".sh" || strings.HasPrefix(f.Text, "#!") || strings.Contains(f.Text, "export ")
-}
-
 // withVariables adds the variables in a node's files to its Start. It returns the remaining files, except myid.
 func withVariables(start deployed.Start, n *deployed.Node) (_ deployed.Start, others []conffile.File, err error) {
 	files := n.Loose()
@@ -132,7 +136,7 @@ func withVariables(start deployed.Start, n *deployed.Node) (_ deployed.Start, ot
 	for _, f := range files {
 		switch {
 		case onlyAnID.MatchString(f.Text):
-		case isScript(f):
+		case deployed.IsScript(f):
 			start, err = start.Source(f)
 		case deployed.HasVariables(f):
 			start, err = start.WithVariables(f)

@@ -20,6 +20,7 @@ const (
 	// those that say what the deployment is.
 	essential = `tickTime|initLimit|syncLimit`
 	fixed     = `(server|group|weight)\.\d+|clientPort\w*|data(Log)?Dir|dynamicConfigFile|version|4lw\..*`
+	whitelist = "4lw.commands.whitelist"
 )
 
 // A deployment is ZooKeeper with an operator's files. Each of its lists has an entry for each node.
@@ -38,7 +39,8 @@ func deploy(r conffile.Request) (clients.System, error) {
 	if err != nil {
 		return clients.System{}, err
 	}
-	return deployOf(in)
+	system, err := deployOf(in)
+	return system, in.Explain(err)
 }
 
 func deployOf(in *deployed.Input) (clients.System, error) {
@@ -77,12 +79,16 @@ func (d *deployment) readUpTo(in *deployed.Input, count int) error {
 		if err != nil {
 			return err
 		}
-		s.RemoveKeys(deployed.NoTLS, `ssl.*|(client\.)?portUnification|admin\.(forceHttps|portUnification)`)
-		s.RemoveKeys("The test uses no SASL", `authProvider.*|quorum\.auth.*|kerberos\..*|jaasLoginRenew|requireClientAuthScheme|`+
+		s.RemoveKeys(conffile.TLS, `ssl.*|(client\.)?portUnification|admin\.(forceHttps|portUnification)`)
+		s.RemoveKeys(conffile.SASL, `authProvider.*|quorum\.auth.*|kerberos\..*|jaasLoginRenew|requireClientAuthScheme|`+
 			`sessionRequireClientSASLAuth|enforce\.auth.*`)
-		s.RemoveKeys(deployed.OwnMachine, `metricsProvider\..*|traceFile`)
-		s.RemoveKeys(deployed.ReadsLog, `log\.(dir|file)|root\.logger`)
-		s.SetIn("Faultline asks the servers for their state", conffile.Arguments, "4lw.commands.whitelist", "*")
+		s.RemoveKeys(conffile.Container, `metricsProvider\..*|traceFile`)
+		s.RemoveKeys(conffile.Logs, `log\.(dir|file)|root\.logger`)
+		if allowed := s.Settings.Value(whitelist); strings.Contains(s.Probes, "ruok") && !strings.Contains(allowed, "ruok") && allowed != "*" {
+			s.Differs(conffile.Probes, "a probe sends ruok, which "+whitelist+" does not allow, but the test runs no probes.", "")
+		}
+		s.SetIn(conffile.Access, conffile.Arguments, whitelist, "*")
+		s.Needs(heapKey)
 		d.servers = append(d.servers, s)
 	}
 	return nil
@@ -96,10 +102,10 @@ func (d *deployment) programs() (all []*deployed.Program) {
 }
 
 func (d *deployment) system(about conffile.Deployment) clients.System {
-	about.Notes = append(about.Notes, "For the workloads with TTL znodes, faultline sets extendedTypesEnabled. Of the options of "+
+	about.Note("For the workloads with TTL znodes, faultline sets extendedTypesEnabled. Of the options of " +
 		"the JVM, the servers get only the properties of ZooKeeper and the size of the heap, by default 64 MiB.")
 	if d.areOne() {
-		about.Notes = append(about.Notes, deployed.OnOneMachine)
+		about.Note(deployed.OnOneMachine)
 	}
 	if len(d.servers) > 1 {
 		about.EmptyDisk.Fault = "erase"

@@ -80,6 +80,9 @@ func (d *deployment) number(arePods bool) {
 		if s.idAt.Node == 0 && !arePods {
 			s.id = ""
 		}
+		if s.id == "" && s.IsReplica && len(d.servers) > 1 {
+			s.Differs(conffile.Repaired, "nothing gives each pod a number of its own in the file myid of its dataDir, but the test does.", "")
+		}
 		if self, found := wildcardOf(s.Program); found && s.id == "" && self.Node != 0 {
 			s.id = self.id
 		}
@@ -125,31 +128,31 @@ func (d *deployment) adapt(s server, m *deployed.Machine, listed []peer) {
 	if l, isSet := s.Settings.Last("clientPortAddress"); isSet {
 		d.machines.Claim(m, l.Value)
 		if l.Node == 0 {
-			s.Update(deployed.StandsForAll, l, m.Instead(l.Value))
+			s.Update(conffile.SharedFile, l, m.Instead(l.Value))
 		}
 	}
 	self, found := wildcardOf(s.Program)
 	owner := slices.IndexFunc(d.servers, func(other server) bool { return other.id == self.id })
 	if found && self.Node == 0 && self.id != s.id && owner >= 0 {
-		s.Update(deployed.StandsForAll, self.Line, strings.Replace(self.Value, self.host, d.machines[owner].Host(), 1))
+		s.Update(conffile.SharedFile, self.Line, strings.Replace(self.Value, self.host, d.machines[owner].Host(), 1))
 	}
 	if len(listed) == 0 && len(d.servers) > 1 && !d.areDescribed {
 		for i, other := range d.servers {
-			s.Set(deployed.LacksPlace, "server."+other.id, d.machines[i].Host()+":2888:3888")
+			s.Set(conffile.Repaired, "server."+other.id, d.machines[i].Host()+":2888:3888")
 		}
-		s.Default(deployed.LacksPlace, "initLimit", "10")
-		s.Default(deployed.LacksPlace, "syncLimit", "5")
+		s.Default(conffile.Repaired, "initLimit", "10")
+		s.Default(conffile.Repaired, "syncLimit", "5")
 	}
-	s.Default(deployed.LacksPlace, "dataDir", "/data")
+	s.Default(conffile.Repaired, "dataDir", "/data")
 }
 
 // listen notes the ports of a server.
 func (d *deployment) listen(s server, m *deployed.Machine) {
 	own, isListed := peerWith(peersIn(s.Program), s.id)
 	if own.clientAt == "" {
-		s.Default(deployed.LacksPlace, "clientPort", cmp.Or(s.Settings.Value("secureClientPort"), "2181"))
+		s.Default(conffile.Repaired, "clientPort", cmp.Or(s.Settings.Value("secureClientPort"), "2181"))
 	}
-	s.RemoveKeys(deployed.NoTLS, `secureClientPort\w*`)
+	s.RemoveKeys(conffile.TLS, `secureClientPort\w*`)
 	port, _ := strconv.Atoi(cmp.Or(own.clientAt, s.Settings.Value("clientPort")))
 	m.Listens(clientPort, []string{cmp.Or(own.clientHost, s.Settings.Value("clientPortAddress"))}, cmp.Or(port, 2181))
 	if isListed && own.election != 0 {

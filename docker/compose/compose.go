@@ -32,6 +32,8 @@ type Project struct {
 	// Notes has one line for each thing that a run ignores or changes. Warnings has those that can affect any result,
 	// and DiskWarnings those that matter only for disk faults.
 	Notes, Warnings, DiskWarnings []string
+	// Differences has the same notes, with what they mean for the suite of a deployment.
+	Differences conffile.Differences
 	// Password is the one for Compose.SetPassword, or "".
 	Password string
 	// Secrets has the values that must not appear in results.
@@ -141,8 +143,8 @@ func Load(ctx context.Context, c clients.Compose, values map[string]string, port
 		p.Password = p.Named(first[0]).redisPassword()
 	}
 	src.noteUnused(c.Clients)
-	p.Warnings, p.DiskWarnings = src.notes.lines(src.name), src.diskNotes.lines(src.name)
-	p.Notes = slices.Concat(p.Warnings, p.DiskWarnings, src.routineNotes.lines(src.name))
+	p.Warnings, p.DiskWarnings = src.notes.report(p, src.name), src.diskNotes.report(p, src.name)
+	p.Notes = slices.Concat(p.Warnings, p.DiskWarnings, src.routineNotes.report(p, src.name))
 	return p, nil
 }
 
@@ -257,7 +259,7 @@ func (p *Project) checkNodes() error {
 	nodes := p.Nodes()
 	switch {
 	case len(nodes) == 0:
-		return errors.New("no service keeps running; if the services have profiles, name them under compose.profiles")
+		return errors.New("no service keeps running; if the services have profiles, name them under compose.profiles or in COMPOSE_PROFILES")
 	case len(nodes) > maxNodes:
 		return fmt.Errorf("the services have %d containers (%.300s), but a cluster has at most %d nodes; "+
 			"list those that the test does not need under compose.omit, and those that end under compose.jobs",
@@ -337,7 +339,7 @@ func (src *source) service(in types.ServiceConfig, c clients.Compose) (*Service,
 		s.MayBeJob = s.Ports == nil && s.Health.Test == nil
 	}
 	if s.Role != s.Name && !s.Job {
-		src.notes.add("faults and reports call it "+s.Role+", since its name has another meaning there", s.Name)
+		src.notes.add(conffile.Assumed, "faults and reports call it "+s.Role+", since its name has another meaning there", s.Name)
 	}
 	for name, d := range in.DependsOn {
 		if _, started := src.Services[name]; started {

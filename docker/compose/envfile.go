@@ -16,6 +16,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/sirupsen/logrus"
 
+	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/internal/base/charset"
 )
 
@@ -81,7 +82,7 @@ func (src *source) withoutWarnings(file string, call func()) {
 	call()
 	logger.SetOutput(usual)
 	if warnings.Len() > 0 {
-		src.notes.add(file+" uses a variable that is not set, so it is empty; single quotes keep a $ in a value", "")
+		src.notes.add(conffile.Value, file+" uses a variable that is not set, so it is empty; single quotes keep a $ in a value", "")
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/faultline-dev/faultline/clients/conffile"
 )
 
 // Volume is a folder of a container that lies in a new volume of the run. No path of the user's
@@ -139,7 +141,7 @@ func (src *source) mount(s *Service, v types.ServiceVolumeConfig, data []string)
 			return errors.New("subpath is not supported; use a volume of its own")
 		}
 		if known := src.Volumes[v.Source]; bool(known.External) || known.Driver != "" && known.Driver != "local" || known.DriverOpts != nil {
-			src.notes.add("an empty local volume replaces the volume "+v.Source, s.Name)
+			src.notes.add(conffile.Assumed, "an empty local volume replaces the volume "+v.Source, s.Name)
 		}
 		s.Volumes = append(s.Volumes, Volume{Target: v.Target, Source: v.Source, Data: isData, ReadOnly: v.ReadOnly})
 	default:
@@ -180,11 +182,11 @@ func (src *source) bind(s *Service, v types.ServiceVolumeConfig, data []string) 
 		volume.Data = true
 	case dataPath.MatchString(v.Target):
 		volume.Data = true
-		src.notes.add(v.Target+" counts as a data folder, and begins empty; if the service needs its files, "+
+		src.notes.add(conffile.Assumed, v.Target+" counts as a data folder, and begins empty; if the service needs its files, "+
 			"name the data folders under compose.data", s.Name)
 	default:
 		volume.Seed = v.Source
-		src.diskNotes.add(v.Target+" is a copy of the mounted folder; if it holds data, name it under compose.data", s.Name)
+		src.diskNotes.add(conffile.Assumed, v.Target+" is a copy of the mounted folder; if it holds data, name it under compose.data", s.Name)
 	}
 	s.Volumes = append(s.Volumes, volume)
 	return nil
@@ -246,7 +248,7 @@ func (p *Project) assignVolumes(n *notes) {
 				return other != s && (!other.Job || !p.precedes(other, s))
 			}))
 			if v.Data && shared && !s.Job {
-				n.add("disk faults do not reach "+v.Target+", since several containers share it", s.Name)
+				n.add("shared-volume", "disk faults do not reach "+v.Target+", since several containers share it", s.Name)
 			}
 			v.Data = v.Data && !shared && !s.Job
 			nested := slices.ContainsFunc(kept, func(outer Volume) bool { return outer.Data && within(v.Target, outer.Target) })
@@ -260,7 +262,7 @@ func (p *Project) assignVolumes(n *notes) {
 			}
 		}
 		if s.Volumes = kept; !s.Job && s.DataVolumes() == nil {
-			n.add("disk faults reach no data, since it has no volume of its own; name its data folder under compose.data", s.Name)
+			n.add(conffile.Assumed, "disk faults reach no data, since it has no volume of its own; name its data folder under compose.data", s.Name)
 		}
 	}
 }
@@ -279,9 +281,17 @@ func (p *Project) protectReadOnly(n *notes) {
 			}
 		}
 		if writable {
-			n.add(note, s.Name)
+			n.add(kindOfWriting(s), note, s.Name)
 		}
 	}
+}
+
+// kindOfWriting says whether it matters that a service can change its read-only files. A sentinel starts only if it can.
+func kindOfWriting(s *Service) conffile.Kind {
+	if sentinelName.MatchString(strings.Join(s.Command, " ")) {
+		return "readOnly"
+	}
+	return conffile.Container
 }
 
 // usersOf returns the services that mount a volume.

@@ -67,7 +67,7 @@ func (p *Project) linkExtraHosts(src *source, s *Service) {
 			if holder := p.holderOf(address); holder != nil {
 				holder.Aliases, holder.inExtraHosts = append(holder.Aliases, name), true
 			} else {
-				src.notes.add("extra_hosts is ignored, except for the fixed addresses of services", s.Name)
+				src.notes.add("extra_hosts", "extra_hosts is ignored, except for the fixed addresses of services", s.Name)
 			}
 		}
 	}

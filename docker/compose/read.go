@@ -113,13 +113,17 @@ func (src *source) load(ctx context.Context, c clients.Compose) (err error) {
 			o.SetProjectName(name, true)
 		}
 		o.Profiles, o.Interpolate.Substitute = c.Profiles, src.substitute
+		if profiles := details.Environment["COMPOSE_PROFILES"]; c.Profiles == nil && profiles != "" {
+			o.Profiles = strings.Split(strings.ReplaceAll(profiles, " ", ""), ",")
+			src.remember("COMPOSE_PROFILES", profiles)
+		}
 		o.SkipResolveEnvironment, o.SkipResolveLabels = true, true // omitted services need no files
 	})
 	if err != nil {
 		return err
 	}
 	if len(src.Jobs) > 0 {
-		src.notes.add("the top-level key jobs is ignored", "")
+		src.notes.add("jobs", "the top-level key jobs is ignored", "")
 	}
 	if err := src.omit(c); err != nil {
 		return err
@@ -138,7 +142,7 @@ func (src *source) substitute(text string, lookup template.Mapping) (string, err
 		if set {
 			src.remember(name, value)
 		} else if withoutDefault(name).MatchString(strings.ReplaceAll(text, "$$", "")) {
-			src.notes.add(src.describeUnset(text, name), "")
+			src.notes.add(conffile.Value, src.describeUnset(text, name), "")
 		}
 		return value, set
 	}
@@ -183,9 +187,16 @@ func (src *source) omit(c clients.Compose) error {
 		}
 	}
 	for _, name := range src.DisabledServiceNames() {
-		if !slices.Contains(c.Omit, name) {
-			src.routineNotes.add("not started, since compose.profiles lacks its profile", name)
+		s, kind := src.DisabledServices[name], conffile.Assumed
+		if slices.ContainsFunc(protocols(), func(p protocol) bool { return p.isRunBy(s) }) {
+			kind = conffile.Services
 		}
+		if !slices.Contains(c.Omit, name) {
+			src.routineNotes.add(kind, "not started without its profile; set COMPOSE_PROFILES="+strings.Join(s.Profiles, ","), name)
+		}
+	}
+	for _, name := range c.Omit {
+		src.routineNotes.add(conffile.Assumed, "left out", name)
 	}
 	maps.DeleteFunc(src.Services, func(name string, s types.ServiceConfig) bool {
 		return slices.Contains(c.Omit, name) || s.GetScale() == 0

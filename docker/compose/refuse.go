@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/faultline-dev/faultline/clients/conffile"
 )
 
 // refusal returns why a service cannot run in a test, or "".
@@ -137,17 +139,34 @@ func (src *source) noteIgnored(s types.ServiceConfig) error {
 		switch {
 		case slices.Contains(strings.Fields(honored), key), key == "deploy.replicas":
 		case key == "ports":
-			src.routineNotes.add("ports is ignored, since a run publishes no fixed ports", s.Name)
+			src.routineNotes.add(conffile.Container, "ports is ignored, since a run publishes no fixed ports", s.Name)
 		case key == "restart":
-			src.routineNotes.add("restart is ignored, since only faultline restarts nodes", s.Name)
+			src.routineNotes.add(conffile.Container, "restart is ignored, since only faultline restarts nodes", s.Name)
 		default:
-			src.notes.add(key+" is ignored", s.Name)
+			src.notes.add(kindOfKey(key), key+" is ignored", s.Name)
 		}
 	}
-	if len(src.Networks) > 1 {
-		src.routineNotes.add("all services share one network of the run", "")
+	for _, other := range src.Services {
+		isShared := func(network string) bool { _, has := other.Networks[network]; return has }
+		if len(s.Networks) > 0 && len(other.Networks) > 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(s.Networks)), isShared) {
+			src.routineNotes.add("networks", "all services share one network of the run, although these have none in common", s.Name)
+		}
 	}
 	return nil
+}
+
+// harmless are the ignored keys that change nothing in a server's behaviour under faults.
+const harmless = "labels logging tty stdin_open init platform pull_policy ulimits sysctls stop_grace_period cpus cpu_shares mem_reservation " +
+	"security_opt cap_add cap_drop deploy.labels deploy.mode deploy.placement deploy.restart_policy deploy.update_config"
+
+func kindOfKey(key string) conffile.Kind {
+	switch {
+	case slices.Contains(strings.Fields(harmless), key):
+		return conffile.Container
+	case key == "mem_limit", key == "deploy.resources":
+		return conffile.MemoryLimit
+	}
+	return conffile.Kind(key)
 }
 
 // keysOf returns the keys that are set in a part of a Compose file.
@@ -162,29 +181,4 @@ func keysOf(part any) ([]string, error) {
 	}
 	maps.DeleteFunc(values, func(_ string, v json.RawMessage) bool { return string(v) == "null" || string(v) == "{}" })
 	return slices.Sorted(maps.Keys(values)), nil
-}
-
-// notes has the services to which each note applies.
-type notes map[string][]string
-
-// add adds a note about a service, or with "" about the whole file.
-func (n *notes) add(text, service string) {
-	if *n == nil {
-		*n = notes{}
-	}
-	services := (*n)[text]
-	if service != "" && !slices.Contains(services, service) {
-		services = append(services, service)
-	}
-	(*n)[text] = services
-}
-
-func (n *notes) lines(file string) (lines []string) {
-	for _, text := range slices.Sorted(maps.Keys(*n)) {
-		if services := (*n)[text]; services != nil {
-			text = strings.Join(services, ", ") + ": " + text
-		}
-		lines = append(lines, file+": "+text)
-	}
-	return lines
 }

@@ -21,10 +21,10 @@ func (src *source) remember(name, value string) {
 	}
 }
 
-// hideAll hides the values of some variables, except the folder of the files. Their order decides the stand-ins.
+// hideAll hides the values of some variables, except the folder and the profiles. Their order decides the stand-ins.
 func (src *source) hideAll(variables map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
-		if name != "PWD" {
+		if name != "PWD" && name != "COMPOSE_PROFILES" {
 			src.secrets.Variable(name, variables[name])
 		}
 	}

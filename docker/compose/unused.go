@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/faultline-dev/faultline/clients/conffile"
 )
 
 // The Compose file of an application has the application beside its stores. Faultline's clients take the place of the
@@ -50,7 +52,7 @@ func (src *source) unused(clientServices []string) map[string]string {
 // noteUnused warns of the services that a run starts in vain.
 func (src *source) noteUnused(clientServices []string) {
 	for _, name := range slices.Sorted(maps.Keys(src.unused(clientServices))) {
-		src.notes.add("no client seems to use the service, so faults that hit it test nothing; "+
+		src.notes.add(conffile.Assumed, "no client seems to use the service, so faults that hit it test nothing; "+
 			"list it under compose.omit", name)
 	}
 }

@@ -95,6 +95,8 @@ type Tolerance struct {
 	// MaxOutage is the longest time without a successful write; by default 45 s. MaxLoss is how many seconds of
 	// writes a fault may lose, if the servers' settings explain the loss.
 	MaxOutage, MaxLoss time.Duration
+	// Accept names the kinds of differences from the files in spite of which a situation may pass.
+	Accept []string
 }
 
 // ForDeployment returns the suite that tries what happens in production on an operator's deployment. t names the system
@@ -113,9 +115,12 @@ func ForDeployment(ctx context.Context, lab faultline.Lab, t faultline.Test, tol
 		return Suite{}, err
 	}
 	subject.Tolerance = deployment.Tolerance{Outage: tolerance.MaxOutage, Loss: tolerance.MaxLoss}
+	for _, name := range tolerance.Accept {
+		subject.Tolerance.Differences = append(subject.Tolerance.Differences, conffile.Kind(name))
+	}
 	about.situations, about.subject = subject.Situations(), subject
 	s := Suite{Name: name, File: name, Description: "What this deployment loses in each situation.", survey: about}
-	s.Warnings = slices.Concat(subject.About.Alarms(), about.known.Warnings())
+	s.Warnings = slices.Concat(about.differences(), subject.About.Alarms(), about.known.Warnings())
 	for _, situation := range about.situations {
 		if situation.Impossible != "" {
 			continue
@@ -157,6 +162,12 @@ func subjectOf(ctx context.Context, lab faultline.Lab, t faultline.Test, dry boo
 	}
 	s = deployment.Subject{Test: t, About: *system.Config.Deployment, Servers: j.Record().Serving(), Workloads: deployment.Workloads()}
 	s.Release = j.Test().Version
+	if t.Version+t.Image+t.Binary != "" {
+		s.About.Differences = s.About.Differences.Where(func(k conffile.Kind) bool { return k != conffile.OtherRelease })
+	}
+	if system.Startup.Compose != nil {
+		s.About.Differences = system.Startup.Compose.Differences
+	}
 	switch s.Services = system.Services(); {
 	case system.Startup.Compose == nil:
 		s.Failover = system.Leader.Failover(values)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
+	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/internal/explain/examine"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/runner"
@@ -64,7 +65,8 @@ func (m Summary) casesToAdvise() []CaseSummary {
 	var first, others []CaseSummary
 	var seen []deployment.Risk
 	for _, c := range m.Cases {
-		if len(c.Runs) == 0 || c.Runs[0].Folder == "" {
+		lacksSettings := len(m.Suite.survey.subject.Open(c.Name).Where(conffile.Kind.Misleads)) > 0 // no line of the user is to blame then
+		if len(c.Runs) == 0 || c.Runs[0].Folder == "" || lacksSettings {
 			continue
 		}
 		fresh := c.freshRisks()

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/internal/base/phrase"
 	"github.com/faultline-dev/faultline/reports/plain"
 	"github.com/faultline-dev/faultline/reports/render"
@@ -41,7 +42,33 @@ func (s Suite) introduction() []string {
 
 // setup says what is tested, and how that differs from the files.
 func (s Suite) setup() []string {
-	return slices.Concat(s.introduction(), s.survey.subject.About.Summary())
+	subject := s.survey.subject
+	isNoted := func(k conffile.Kind) bool { return k.IsHarmless() || slices.Contains(subject.Tolerance.Differences, k) }
+	return slices.Concat(s.introduction(), subject.About.Differences.Where(isNoted).Sentences())
+}
+
+// differences returns a warning for each kind of difference that keeps a situation from passing.
+func (s *survey) differences() (warnings []string) {
+	open := s.subject.About.Differences.Open(s.subject.Tolerance.Differences...)
+	for _, name := range open.Kinds() {
+		kind, affected, tested := conffile.Kind(name), []string{}, 0
+		for _, situation := range s.situations {
+			if situation.Impossible != "" {
+				continue
+			}
+			if tested++; kind.Affects(situation.Name) {
+				affected = append(affected, "“"+situation.Name+"”")
+			}
+		}
+		consequence := phrase.List(affected) + " cannot pass"
+		if len(affected) == tested {
+			consequence = "no situation can pass"
+		}
+		if sentences := open.Where(func(k conffile.Kind) bool { return k == kind }).Sentences(); len(affected) > 0 {
+			warnings = append(warnings, fmt.Sprintf("%s Unless you add --accept %s, %s.", strings.Join(sentences, " "), kind, consequence))
+		}
+	}
+	return warnings
 }
 
 // estimate says how long the situations take with some runs at a time.
@@ -68,7 +95,7 @@ func (s Suite) Note(parallel int) []string {
 func (s Suite) WritePlan(w io.Writer) error {
 	var b bytes.Buffer
 	subject := s.survey.subject
-	for _, sentence := range slices.Concat(s.introduction(), subject.About.Notes) {
+	for _, sentence := range s.setup() {
 		b.WriteString(render.Document{render.Paragraph(sentence)}.Text(render.Log()))
 	}
 	fmt.Fprintln(&b, "\nNodes:")
@@ -80,11 +107,13 @@ func (s Suite) WritePlan(w io.Writer) error {
 			fmt.Fprintf(&b, "  %s: %s\n", plain.Clean(strings.Join(service.Nodes, ", ")), plain.Clean(cmp.Or(service.Image, "built from its folder")))
 		}
 	}
-	details := subject.About.Details()
-	if details == nil {
+	details := subject.About.Differences.Changes()
+	if len(subject.About.Differences) == 0 {
 		details = []string{"The servers get your files as they are."}
 	}
-	fmt.Fprintln(&b)
+	if details != nil {
+		fmt.Fprintln(&b)
+	}
 	for _, line := range details {
 		fmt.Fprintln(&b, plain.Clean(line))
 	}
@@ -93,7 +122,11 @@ func (s Suite) WritePlan(w io.Writer) error {
 		if situation.Impossible != "" {
 			fmt.Fprintf(&b, "  %s (not tested: %s)\n", situation.Name, plain.Clean(situation.Impossible))
 		} else if slices.ContainsFunc(s.Cases, func(c Case) bool { return c.Name == situation.Name }) {
-			fmt.Fprintln(&b, "  "+situation.Name)
+			line := "  " + situation.Name
+			if open := subject.Open(situation.Name); len(open) > 0 {
+				line += " (cannot pass: " + plain.Clean(strings.Join(open.Kinds(), ", ")) + ")"
+			}
+			fmt.Fprintln(&b, line)
 		}
 	}
 	if subject.Unmeasured {

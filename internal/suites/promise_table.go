@@ -20,9 +20,9 @@ const (
 const (
 	promisesLegend = "yes: the promise held across this event. " +
 		"yes+: it also held when the node that had received the data became the leader. -: not tested."
-	failedLegend  = " FAIL: a run broke the promise, and this event occurred in that run's story or case."
-	knownLegend   = " KNOWN: a known bug that the suite allows has broken the promise across this event."
-	timesLegend   = " A number says how often the event occurred while the promise was being tested. " +
+	failedLegend = " FAIL: a run broke the promise, and this event occurred in that run's story or case."
+	knownLegend  = " KNOWN: a known bug that the suite allows has broken the promise across this event."
+	timesLegend  = " A number says how often the event occurred while the promise was being tested. " +
 		"A bug with a narrow window can survive a few tries."
 )
 

@@ -28,8 +28,16 @@ func (in *Input) Count(usual int) (int, error) {
 		return 0, fmt.Errorf("--config has a file for n%d, but --nodes is %d", in.LastNode(), count)
 	case count > NodesMax:
 		return 0, fmt.Errorf("the deployment has %d nodes, but a test can have only %d", count, NodesMax)
+	case in.Nodes == 0 && in.Described() > 1 && count > in.Described():
+		in.AddsMachines(fmt.Sprintf("You gave the files of %d machines. They name %d more, which the test adds.", in.Described(), count-in.Described()),
+			fmt.Sprintf("If those are gone, pass --nodes %d. Otherwise pass their files too, or --nodes %d.", in.Described(), count))
 	}
 	return count, nil
+}
+
+// AddsMachines notes that the test has machines which may not exist.
+func (in *Input) AddsMachines(text, supply string) {
+	in.differences.Add(conffile.Difference{Kind: conffile.Machines, Text: text, Supply: supply})
 }
 
 // AreForDifferentNodes returns an error if two files for the same nodes each have their own value of a setting that

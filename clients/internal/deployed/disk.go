@@ -35,7 +35,7 @@ func (p *Program) FolderOf(key, value string) Folder {
 	p.noteVolatile(f)
 	if ofImage.MatchString(f.Path) {
 		f.Path = path.Join(defaultDir, f.Path)
-		p.Set("A container can have no disk at this folder", key, f.Path)
+		p.Set(conffile.Container, key, f.Path)
 	}
 	return f
 }
@@ -118,6 +118,7 @@ func NoteVolatile(d *conffile.Deployment, servers []*Program) {
 	remedy := "The data need a durable folder, and a server that starts on a new folder has none of them."
 	if d.EndsWithPod {
 		remedy = "The data need a persistent volume. Stopping a pod deletes them, and so does a change of its manifest."
+		d.Differences.Add(conffile.Difference{Kind: conffile.Volume, Text: "A new pod starts without its data, but the test's restarts keep them."})
 	}
 	for _, p := range servers {
 		if p.volatile == "" {

@@ -1,6 +1,7 @@
 package deployed
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -18,6 +19,8 @@ type Kind struct {
 	Programs, Images *regexp.Regexp
 	// Usual names the files that have the server's settings, for errors.
 	Usual string
+	// Alive matches the probes of a container that succeed whenever the server's process works.
+	Alive *regexp.Regexp
 }
 
 // Input has an operator's files, sorted by their kinds.
@@ -34,8 +37,8 @@ type Input struct {
 	// services has the server of each node of a Compose file.
 	services []Start
 	// plain has the files that are no manifests.
-	plain []conffile.File
-	gaps  []string
+	plain       []conffile.File
+	differences conffile.Differences
 }
 
 // Read sorts the files of a request.
@@ -53,9 +56,29 @@ func Read(r conffile.Request, kind Kind) (*Input, error) {
 			return nil, fmt.Errorf("%s is a Compose file; pass it with --compose instead of --config", f.Path)
 		default:
 			in.plain = append(in.plain, f)
+			in.noteEncoding(f)
 		}
 	}
 	return in, in.findPods()
+}
+
+// noteEncoding notes that a server gets other bytes than the user's. Readers of YAML take all encodings, and all
+// programs but shells take the line ends of Windows.
+func (in *Input) noteEncoding(f conffile.File) {
+	d := conffile.Difference{Kind: conffile.Encoding, Supply: "A server can refuse or misread the file as it is. Save it in that form, also on your machines."}
+	switch extension := path.Ext(f.Name); {
+	case f.Saved == "":
+		return
+	case extension == ".yaml", extension == ".yml", f.Saved == conffile.WindowsLineEnds && !IsScript(f):
+		d = conffile.Difference{Kind: conffile.Assumed}
+	}
+	d.Text = fmt.Sprintf("%s has %s, but the test uses it as plain UTF-8 with LF line ends.", f.Path, f.Saved)
+	in.differences.Add(d)
+}
+
+// IsScript reports whether a shell reads a file. Docker and systemd read other files of variables, which need no quotes.
+func IsScript(f conffile.File) bool {
+	return f.Name == "java.env" || path.Ext(f.Name) == ".sh" || strings.HasPrefix(f.Text, "#!") || strings.Contains(f.Text, "export ")
 }
 
 // Pods returns the number of pods that the manifests ask for, or 0 if they do not tell.
@@ -80,11 +103,18 @@ func (in *Input) hasOwnFile(node int) bool {
 	return slices.ContainsFunc(in.Files, func(f conffile.File) bool { return f.Node == node })
 }
 
-// noteGap notes something that the user's servers do, and the test does not.
-func (in *Input) noteGap(sentence string) {
-	if !slices.Contains(in.gaps, sentence) {
-		in.gaps = append(in.gaps, sentence)
+// differs notes a difference at a place in the files.
+func (in *Input) differs(kind conffile.Kind, at conffile.Line, text, supply string) {
+	in.differences.Add(conffile.Difference{Kind: kind, Text: at.Place() + ": " + text, Supply: supply})
+}
+
+// Explain returns an error of reading the files. If faultline could not follow a script or fill a value, that is the likely
+// cause, so the error names it instead of a line that is right.
+func (in *Input) Explain(err error) error {
+	if unread := in.differences.Where(conffile.Kind.Misleads); err != nil && len(unread) > 0 {
+		return errors.New(strings.Join(unread.Sentences(), " "))
 	}
+	return err
 }
 
 // A Node has what the files say about one node.

@@ -11,7 +11,10 @@ import (
 	"strconv"
 	"strings"
 
+	"mvdan.cc/sh/v3/interp"
+
 	"github.com/faultline-dev/faultline/clients/conffile"
+	"github.com/faultline-dev/faultline/options"
 )
 
 // This file turns the pods of Kubernetes' manifests into nodes.
@@ -67,7 +70,7 @@ func (r replica) spec() podSpec {
 	if r.Kind == "Pod" {
 		return r.Spec.podSpec
 	}
-	return r.Spec.Template.Spec
+	return r.Spec.Template.Spec.value
 }
 
 // runs reports whether a container seems to run the server. Exporters and other sidecars have similar names.
@@ -86,9 +89,6 @@ func repositoryOf(image string) string {
 	return repository
 }
 
-// releaseInTag matches the release in the name of an image, such as etcd:v3.5.15-0.
-var releaseInTag = regexp.MustCompile(`:v?(\d+\.\d+(?:\.\d+)?)[^:/]*(?:@.*)?$`)
-
 // findPods numbers the pods that run the server, and notes the release that their images name.
 func (in *Input) findPods() error {
 	var workloads []object
@@ -96,12 +96,14 @@ func (in *Input) findPods() error {
 		containers := replica{object: o}.spec().Containers
 		i := slices.IndexFunc(containers, in.kind.runsIn)
 		isTest := o.Kind == "Pod" && strings.Contains(o.Metadata.Name, "-test")
-		if i < 0 || isTest || !knownKinds.MatchString(o.Kind) {
-			continue
-		}
-		workloads = append(workloads, o)
-		if match := releaseInTag.FindStringSubmatch(containers[i].value.Image); match != nil {
-			in.Release = cmp.Or(in.Release, match[1])
+		switch {
+		case isTest:
+		case i < 0 || !knownKinds.MatchString(o.Kind):
+			in.noteLeftOut(o)
+		default:
+			workloads = append(workloads, o)
+			in.noteRelease(o.at(containers[i].line), containers[i].value.Image)
+			in.noteUnread(replica{object: o})
 		}
 	}
 	for _, o := range workloads {
@@ -127,20 +129,37 @@ func (in *Input) findPods() error {
 func (in *Input) podOf(r replica) *Pod {
 	p := &Pod{Name: fmt.Sprint(r.Metadata.Name, "-", r.ordinal), Service: r.Spec.ServiceName, Namespace: r.Metadata.Namespace}
 	for _, service := range in.objects {
-		selects := service.Kind == "Service" && r.ordinal == 0 && len(service.Spec.Selector) > 0
-		for label, value := range service.Spec.Selector {
-			selects = selects && r.Spec.Template.Metadata.Labels[label] == fmt.Sprint(value)
-		}
-		if selects {
+		if service.Kind == "Service" && r.ordinal == 0 && service.selects(r) {
 			p.services = append(p.services, service.Metadata.Name)
 		}
 	}
 	return p
 }
 
+// selects reports whether a Service leads to the pods of a workload.
+func (o object) selects(r replica) bool {
+	for label, value := range o.Spec.Selector {
+		if r.Spec.Template.Metadata.Labels[label] != fmt.Sprint(value) {
+			return false
+		}
+	}
+	return len(o.Spec.Selector) > 0
+}
+
 // readPod returns a Start for each server of a pod.
-func (n *Node) readPod(r replica) (all []Start, _ error) {
-	volumes := map[string]conffile.File{} // what earlier containers have written, by Mount.Source
+func (n *Node) readPod(r replica) ([]Start, error) {
+	volumes := map[string]conffile.File{}
+	first, err := n.startPod(r, volumes, noData)
+	if err != nil || len(first) == 0 || len(n.input.differences.Where(conffile.Kind.Misleads)) > 0 {
+		return first, err
+	}
+	maps.DeleteFunc(volumes, func(_ string, f conffile.File) bool { return !f.IsKept })
+	n.input.noteRestarts(first, func(data appearance) ([]Start, error) { return n.startPod(r, maps.Clone(volumes), data) })
+	return first, nil
+}
+
+// startPod follows the containers of a pod. volumes has the files that earlier containers have written, by Mount.Source.
+func (n *Node) startPod(r replica, volumes map[string]conffile.File, data appearance) (all []Start, _ error) {
 	spec := r.spec()
 	for i, c := range slices.Concat(spec.InitContainers, spec.Containers) {
 		isServer := i >= len(spec.InitContainers)
@@ -151,35 +170,45 @@ func (n *Node) readPod(r replica) (all []Start, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		if len(c.value.Command) == 0 && s.isForImage() {
-			if isServer {
-				all = append(all, s)
-			}
-			continue
+		s.dataSeem = data
+		isForImage := len(c.value.Command) == 0 && s.isForImage()
+		switch {
+		case isForImage && (!isServer || strings.Contains(c.value.Image, "bitnami")):
+			err = unfollowedError{"the image's own entry point"}
+		case !isForImage:
+			err = follow(&s, n.input.kind.Programs)
 		}
-		err = follow(&s, n.input.kind.Programs)
-		if unfollowed, ok := errors.AsType[unfollowedError](err); ok {
-			n.input.noteGap(fmt.Sprintf("%s: %v, so the test runs without the script of the container %s, and cannot pass. "+
-				"Pass the files that this script writes, from a running pod.", s.At.Place(), unfollowed, c.value.Name))
-		} else if err != nil && isServer {
+		if _, isStatus := errors.AsType[interp.ExitStatus](err); isStatus {
+			err = fmt.Errorf("%w, or else it fails with %w", unfollowedError{"a part of its image"}, err)
+		}
+		if _, isUnfollowed := errors.AsType[unfollowedError](err); isUnfollowed && data == noData {
+			n.input.differs(conffile.Script, s.At, fmt.Sprintf("in the container %s, %v.", c.value.Name, err), fromRunningPods)
+		} else if err != nil {
 			return nil, fmt.Errorf("%s: the command of this container fails: %w", s.At.Place(), err)
 		}
 		for name, f := range s.Files {
 			if m, ok := s.mountOf(name); ok {
+				f.IsKept = f.IsKept || data == noData && s.outlasts(name)
 				volumes[m.Source] = f
 			}
 		}
-		if isServer && (s.Program != "" || err != nil) {
+		if isServer && (s.Program != "" || isForImage || err != nil) {
 			all = append(all, s)
 		}
 	}
 	return all, nil
 }
 
+const fromRunningPods = "Copy the files that the servers read from each running pod, as in “kubectl exec POD -- cat PATH > n1.conf”, " +
+	"and pass them with --config n1=n1.conf and so on, instead of the manifest."
+
 func (n *Node) readContainer(r replica, c container, volumes map[string]conffile.File) (Start, error) {
 	s := Start{At: r.at(c.line), Dir: c.value.WorkingDir, node: n.Number, sources: []conffile.File{r.file}}.clone()
 	s.Pod = n.input.podOf(r)
-	s.Image = repositoryOf(c.value.Image)
+	s.Image, s.Probes = repositoryOf(c.value.Image), strings.Join(probesOf(c), " ")
+	_, standsForAll := n.input.pods[0]
+	s.IsReplica, s.HasNewAddress = !standsForAll && n.Number <= len(n.input.pods), !r.spec().HostNetwork
+	s.memoryLimit, _ = options.ParseSize(c.value.Resources.Limits.Memory) // without a limit, it is 0
 	if r.Kind == "Pod" && r.Spec.Replicas == nil {
 		s.Pod.Name = NodeName(n.Number)
 	}
@@ -238,6 +267,10 @@ func (n *Node) readVariables(s *Start, r replica, c container) error {
 		if !found && !ref.Optional && from.ConfigMapRef != nil {
 			return missing(s.At, ref)
 		}
+		if !found && !ref.Optional {
+			n.input.differs(conffile.Value, s.At, "the files lack the Secret "+ref.Name+", so its variables are unknown.",
+				"Add it with --config. Its values may be made up.")
+		}
 		for _, entry := range entries {
 			s.Env[entry.Name] = entry.Text
 		}
@@ -246,6 +279,9 @@ func (n *Node) readVariables(s *Start, r replica, c container) error {
 		"metadata.name": s.Pod.Name, "metadata.namespace": cmp.Or(s.Pod.Namespace, "default"), "spec.nodeName": NodeName(n.Number),
 		"status.podIP": InventedAddress(n.Number), "status.hostIP": InventedAddress(n.Number),
 		"metadata.labels['apps.kubernetes.io/pod-index']": strconv.Itoa(r.ordinal),
+	}
+	for name, value := range r.Spec.Template.Metadata.Labels {
+		fields["metadata.labels['"+name+"']"] = value
 	}
 	for _, v := range c.value.Env {
 		from := v.value.ValueFrom
@@ -259,6 +295,9 @@ func (n *Node) readVariables(s *Start, r replica, c container) error {
 			value = "faultline-" + ref.Name + "-" + ref.Key
 		case from.ConfigMapKeyRef != nil && !ref.Optional:
 			return missing(r.at(v.line), ref)
+		case value == "" && (from.FieldRef.FieldPath != "" || !from.ResourceFieldRef.IsZero()):
+			n.input.noteUnfilled(r.at(v.line), v.value.Name)
+			continue
 		}
 		if from.SecretKeyRef != nil {
 			n.input.Secrets.Secret(v.value.Name, value)
@@ -284,9 +323,14 @@ func (n *Node) mount(s *Start, r replica, at located[volumeMount]) {
 	case v.HostPath.Path != "":
 		own.Source, own.Volatile = path.Join("/host", v.HostPath.Path, m.SubPath), whyVolatile(v.HostPath.Path)
 	}
-	entries, ref, _ := n.input.entriesOf(v.ConfigMap, v.Secret)
+	entries, ref, found := n.input.entriesOf(v.ConfigMap, v.Secret)
+	if own.hasOnlyFiles = v.ConfigMap != nil || v.Secret != nil; v.ConfigMap != nil && !found && !ref.Optional && len(n.input.plain) == 0 {
+		n.input.differs(conffile.Value, own.At, "the files lack the ConfigMap "+ref.Name+".",
+			"Add the output of “kubectl get configmap "+ref.Name+" -o yaml” with --config.")
+	}
 	files := map[string]conffile.File{}
 	for _, entry := range entries {
+		entry.IsReadOnly = true
 		if len(ref.Items) == 0 {
 			files[entry.Name] = entry
 		}

@@ -31,11 +31,13 @@ type object struct {
 		podSpec `yaml:",inline"`
 
 		Replicas    *int
+		Policy      string `yaml:"podManagementPolicy"`
+		NotReady    bool   `yaml:"publishNotReadyAddresses"`
 		ServiceName string `yaml:"serviceName"`
 		Selector    map[string]any
 		Template    struct {
 			Metadata metadata
-			Spec     podSpec
+			Spec     located[podSpec]
 		}
 	}
 
@@ -51,6 +53,14 @@ type podSpec struct {
 	Containers     []container
 	InitContainers []container `yaml:"initContainers"`
 	Volumes        []located[volume]
+	HostNetwork    bool     `yaml:"hostNetwork"`
+	Security       security `yaml:"securityContext"`
+}
+
+// security has the fields that decide whether a server may write to its volume.
+type security struct {
+	User  int `yaml:"runAsUser"`
+	Group int `yaml:"fsGroup"`
 }
 
 type container = located[struct {
@@ -63,6 +73,8 @@ type container = located[struct {
 		SecretRef    *reference `yaml:"secretRef"`
 	} `yaml:"envFrom"`
 	VolumeMounts []located[volumeMount] `yaml:"volumeMounts"`
+	Resources    struct{ Limits struct{ Memory string } }
+	Security     security `yaml:"securityContext"`
 }]
 
 type variable struct {
@@ -71,8 +83,9 @@ type variable struct {
 		FieldRef struct {
 			FieldPath string `yaml:"fieldPath"`
 		} `yaml:"fieldRef"`
-		ConfigMapKeyRef *reference `yaml:"configMapKeyRef"`
-		SecretKeyRef    *reference `yaml:"secretKeyRef"`
+		ConfigMapKeyRef  *reference `yaml:"configMapKeyRef"`
+		SecretKeyRef     *reference `yaml:"secretKeyRef"`
+		ResourceFieldRef yaml.Node  `yaml:"resourceFieldRef"`
 	} `yaml:"valueFrom"`
 }
 
@@ -102,11 +115,13 @@ type reference struct {
 type located[T any] struct {
 	value T
 	line  int
+	// fields has each key and then its value, also those that T lacks.
+	fields []*yaml.Node
 }
 
 // UnmarshalYAML implements yaml.Unmarshaler.
 func (l *located[T]) UnmarshalYAML(n *yaml.Node) error {
-	l.line = n.Line
+	l.line, l.fields = n.Line, n.Content
 	return n.Decode(&l.value)
 }
 

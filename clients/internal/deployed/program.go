@@ -12,15 +12,6 @@ import (
 	"github.com/faultline-dev/faultline/options"
 )
 
-// Reasons for changes that all systems have.
-const (
-	StandsForAll = "One file stands for several nodes"
-	LacksPlace   = "The files do not say where each node is"
-	NoTLS        = "The test uses no TLS"
-	ReadsLog     = "Faultline starts the servers and reads their logs"
-	OwnMachine   = "The containers lack the files and hosts of your machines"
-)
-
 // A Syntax says how a server's settings are written.
 type Syntax struct {
 	// Format returns the text of a setting in a place, which is a value of conffile.Line.In.
@@ -44,7 +35,9 @@ type Program struct {
 	hidden  *secrets.Set
 	read    conffile.Lines
 	files   map[string]conffile.File
-	changes []conffile.Change
+	changes conffile.Differences
+	// areAllDescribed is set if each of several nodes has a file of its own.
+	areAllDescribed bool
 	// volatile says why a data folder loses its files, or is "".
 	volatile string
 	// endsWithPod is set if such a folder is deleted with the pod.
@@ -53,7 +46,9 @@ type Program struct {
 
 // NewProgram returns a program without settings.
 func (n *Node) NewProgram(s Start, syntax Syntax) *Program {
-	return &Program{Start: s, syntax: syntax, hidden: n.input.Secrets, files: map[string]conffile.File{}}
+	p := &Program{Start: s, syntax: syntax, hidden: n.input.Secrets, files: map[string]conffile.File{}}
+	p.areAllDescribed = n.input.Described() > 1 && n.Number <= n.input.Described()
+	return p
 }
 
 // Mount gives the program one of the user's files, at an absolute path. A server can print any line of it.
@@ -72,14 +67,35 @@ func (p *Program) Has(l conffile.Line) {
 func (p *Program) Node() string { return p.Pod.nodeName(p.node) }
 
 // note records a change. One without a reason comes from an option, which the results show anyway.
-func (p *Program) note(why string, from, to conffile.Line) {
+func (p *Program) note(why conffile.Kind, from, to conffile.Line) {
+	hasOwnLine := slices.ContainsFunc(p.read, func(l conffile.Line) bool { return l.Node != 0 })
+	if why == conffile.SharedFile && (p.IsReplica || p.areAllDescribed && hasOwnLine) { // then the files are meant for this node
+		why = conffile.Repaired
+	}
 	if why != "" {
-		p.changes = append(p.changes, conffile.Change{Node: p.Node(), From: from, To: to, Why: why})
+		p.changes = append(p.changes, conffile.Difference{Kind: why, Node: p.Node(), From: from, To: to})
+	}
+}
+
+// Differs notes a difference that is no change of a setting. text follows the place of the program's command, if it has one.
+func (p *Program) Differs(kind conffile.Kind, text, supply string) {
+	if p.At.Path != "" {
+		text = p.At.Place() + ": " + text
+	}
+	p.changes.Add(conffile.Difference{Kind: kind, Text: text, Supply: supply})
+}
+
+// Needs notes a difference if a setting lets the program use more bytes than its container may have.
+func (p *Program) Needs(key string) {
+	l, isSet := p.Settings.Last(key)
+	size, err := options.ParseSize(conffile.Unquote(l.Value))
+	if isSet && err == nil && p.memoryLimit > 0 && size >= p.memoryLimit {
+		p.Differs(conffile.MemoryLimit, l.String()+" is not below the container's memory limit, but the test has no such limit.", "")
 	}
 }
 
 // Update changes the value of a setting, in its place.
-func (p *Program) Update(why string, l conffile.Line, value string) {
+func (p *Program) Update(why conffile.Kind, l conffile.Line, value string) {
 	i := slices.Index(p.Settings, l)
 	if i < 0 || l.Value == value {
 		return
@@ -95,7 +111,7 @@ func (p *Program) Update(why string, l conffile.Line, value string) {
 }
 
 // Remove leaves out the settings that meet a condition.
-func (p *Program) Remove(why string, goes func(conffile.Line) bool) {
+func (p *Program) Remove(why conffile.Kind, goes func(conffile.Line) bool) {
 	for _, l := range p.Settings.Where(goes) {
 		p.note(why, l, conffile.Line{})
 	}
@@ -103,7 +119,7 @@ func (p *Program) Remove(why string, goes func(conffile.Line) bool) {
 }
 
 // RemoveKeys leaves out the settings whose whole keys match a regular expression.
-func (p *Program) RemoveKeys(why, keys string) { p.Remove(why, HasKey(keys)) }
+func (p *Program) RemoveKeys(why conffile.Kind, keys string) { p.Remove(why, HasKey(keys)) }
 
 // HasKey returns a condition for the settings whose whole keys match a regular expression.
 func HasKey(keys string) func(conffile.Line) bool {
@@ -112,10 +128,10 @@ func HasKey(keys string) func(conffile.Line) bool {
 }
 
 // Set changes the setting that counts, or adds one at the end.
-func (p *Program) Set(why, key, value string) { p.SetIn(why, p.Main, key, value) }
+func (p *Program) Set(why conffile.Kind, key, value string) { p.SetIn(why, p.Main, key, value) }
 
 // SetIn is like Set, but an added setting goes to the given place.
-func (p *Program) SetIn(why, in, key, value string) {
+func (p *Program) SetIn(why conffile.Kind, in, key, value string) {
 	added := conffile.Line{Key: key, Value: value, In: in, Text: p.syntax.Format(key, value, in)}
 	for _, l := range slices.Backward(p.Settings) {
 		if l.Key == key && p.identity(l) == p.identity(added) {
@@ -129,7 +145,7 @@ func (p *Program) SetIn(why, in, key, value string) {
 }
 
 // Default adds a setting unless the program has one with that key.
-func (p *Program) Default(why, key, value string) {
+func (p *Program) Default(why conffile.Kind, key, value string) {
 	if _, isSet := p.Settings.Last(key); !isSet {
 		p.Set(why, key, value)
 	}
@@ -205,11 +221,11 @@ func (p *Program) render(path string) string {
 // Account returns what has become of the files. essential is a regular expression for the keys that protect the data or
 // set a timer, and fixed one for those that define the deployment. No experiment leaves out the latter.
 func (in *Input) Account(programs []*Program, essential, fixed string) conffile.Account {
-	a := conffile.Account{Release: in.Release, Gaps: in.gaps}
+	a := conffile.Account{Release: in.Release, Differences: in.differences}
 	isEssential, isFixed := HasKey(essential), HasKey(fixed)
 	ids := map[string]string{} // by the text
 	for _, p := range programs {
-		a.Changes = append(a.Changes, p.changes...)
+		a.Differences.Add(p.changes...)
 		earlier := map[string]bool{}
 		for i, l := range p.Settings {
 			overrides := earlier[p.identity(l)]

@@ -1,6 +1,7 @@
 package deployed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +24,7 @@ import (
 )
 
 // This file follows a start script up to the command of the server. It runs no program, and touches no file of this
-// machine: the script sees only the files of its Start, as they are at the node's first start.
+// machine: the script sees only the files of its Start. restart.go follows it again for a later start.
 
 // errStarted ends a script that has reached the server's command.
 var errStarted = errors.New("the server has started")
@@ -31,7 +32,9 @@ var errStarted = errors.New("the server has started")
 // An unfollowedError says that only the user's own image can tell what a script does.
 type unfollowedError struct{ what string }
 
-func (e unfollowedError) Error() string { return "faultline cannot tell what " + e.what + " does" }
+func (e unfollowedError) Error() string {
+	return "the start script needs " + e.what + ", which faultline does not run"
+}
 
 const (
 	// scriptTime ends a script that loops, as one does that waits for another node. Real scripts take a millisecond.
@@ -47,23 +50,30 @@ type follower struct {
 	// server matches the names of the server's programs. It may be nil.
 	server *regexp.Regexp
 	depth  int
+	// giveUp ends the script with an unfollowedError. A shell would go on with empty output after one in a pipeline.
+	giveUp context.CancelCauseFunc
 }
 
 // follow replaces the command in s.Args by that of the server which it starts. If it starts none, s.Program stays "".
 func follow(s *Start, server *regexp.Regexp) error {
-	ctx, cancel := context.WithTimeout(context.Background(), scriptTime)
-	defer cancel()
 	command := s.Args
 	s.Args = nil
 	f := &follower{Start: s, server: server}
-	err := f.run(ctx, interp.HandlerContext{Env: f.environment(), Dir: s.Abs("."), Stdout: io.Discard}, command)
-	switch {
-	case errors.Is(err, errStarted):
+	err := f.limited(func(ctx context.Context, at interp.HandlerContext) error { return f.run(ctx, at, command) })
+	if errors.Is(err, errStarted) {
 		return nil
-	case ctx.Err() != nil:
-		return unfollowedError{"this endless loop"}
 	}
 	return err
+}
+
+// limited runs a script until it ends, or cannot be followed.
+func (f *follower) limited(run func(context.Context, interp.HandlerContext) error) error {
+	ctx, cancel := context.WithTimeoutCause(context.Background(), scriptTime, unfollowedError{"a loop that waits"})
+	defer cancel()
+	ctx, f.giveUp = context.WithCancelCause(ctx)
+	defer f.giveUp(nil)
+	err := run(ctx, interp.HandlerContext{Env: f.environment(), Dir: f.Abs("."), Stdout: io.Discard})
+	return cmp.Or(context.Cause(ctx), err)
 }
 
 func (f *follower) environment() expand.Environ {
@@ -76,12 +86,14 @@ func (f *follower) environment() expand.Environ {
 
 // Source returns the variables that a file sets if a shell reads it, together with those of the Start.
 func (s Start) Source(file conffile.File) (Start, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), scriptTime)
-	defer cancel()
 	s = s.clone()
 	s.sources = append(slices.Clip(s.sources), file)
 	f := &follower{Start: &s}
-	shell, err := f.interpret(ctx, interp.HandlerContext{Env: f.environment(), Dir: s.Abs("."), Stdout: io.Discard}, file.Text, nil)
+	var shell *interp.Runner
+	err := f.limited(func(ctx context.Context, at interp.HandlerContext) (err error) {
+		shell, err = f.interpret(ctx, at, file.Text, nil)
+		return err
+	})
 	if _, isStatus := errors.AsType[interp.ExitStatus](err); err != nil && !isStatus {
 		return s, fmt.Errorf("%s: %w; pass a file with the resulting values", file.Path, err)
 	}
@@ -97,10 +109,16 @@ func (f *follower) interpret(ctx context.Context, caller interp.HandlerContext, 
 		return nil, fmt.Errorf("line %d of the script is not valid for a shell", wrong.Pos.Line())
 	}
 	if f.depth++; err != nil || f.depth > depthMax {
-		return nil, unfollowedError{"this script"}
+		return nil, unfollowedError{"further scripts"}
 	}
 	defer func() { f.depth-- }()
-	execute := func(ctx context.Context, args []string) error { return f.run(ctx, interp.HandlerCtx(ctx), args) }
+	execute := func(ctx context.Context, args []string) error {
+		err := f.run(ctx, interp.HandlerCtx(ctx), args)
+		if _, isUnfollowed := errors.AsType[unfollowedError](err); isUnfollowed {
+			f.giveUp(err)
+		}
+		return err
+	}
 	shell, err := interp.New(
 		interp.Env(caller.Env), interp.StdIO(nil, caller.Stdout, io.Discard), interp.Params(append([]string{"--"}, params...)...),
 		interp.ExecHandlers(func(interp.ExecHandlerFunc) interp.ExecHandlerFunc { return execute }),
@@ -132,7 +150,7 @@ var (
 	// launchers run the command that follows their own arguments.
 	launchers = regexp.MustCompile(`^(env|nice|ionice|chrt|taskset|numactl|tini|dumb-init|gosu|su-exec|docker-entrypoint\.sh)$`)
 	// harmless commands change nothing that a server reads.
-	harmless = regexp.MustCompile(`^(mkdir|chmod|chown|chgrp|sleep|sync|ulimit|sysctl|ls|date|id)$`)
+	harmless = regexp.MustCompile(`^(mkdir|chmod|chown|chgrp|sleep|sync|ulimit|sysctl)$`)
 )
 
 // run does what a program would do.
@@ -174,7 +192,7 @@ func (f *follower) shell(ctx context.Context, at interp.HandlerContext, args []s
 	first := slices.IndexFunc(args, func(arg string) bool { return !strings.HasPrefix(arg, "-") && arg != "pipefail" })
 	switch {
 	case first < 0:
-		return unfollowedError{"a shell without a script"}
+		return unfollowedError{"an interactive shell"}
 	case !slices.ContainsFunc(args[:first], func(flag string) bool { return strings.Contains(flag, "c") }):
 		return f.run(ctx, at, args[first:])
 	}
@@ -201,6 +219,13 @@ func (f *follower) utility(at interp.HandlerContext, name string, args []string)
 	switch {
 	case name == "nproc":
 		fmt.Fprintln(at.Stdout, 2)
+	case name == "id":
+		fmt.Fprintln(at.Stdout, 1000)
+	case name == "date": // no two starts are at the same time
+		fmt.Fprintf(at.Stdout, "%d%d\n", f.node, f.dataSeem)
+	case name == "ls" && f.holdsData(absolute(at, append(operands, ".")[0])):
+		fmt.Fprintln(at.Stdout, "data")
+	case name == "ls":
 	case name == "hostname":
 		fmt.Fprintln(at.Stdout, f.describeHost(args))
 	case name == "seq" && len(operands) == 2:
@@ -222,6 +247,9 @@ func (f *follower) utility(at interp.HandlerContext, name string, args []string)
 	case name == "cp" && len(operands) >= 2:
 		return f.copy(at, operands[:len(operands)-1], operands[len(operands)-1])
 	default:
+		if at.Stdin != nil { // in a pipeline, the first unknown program is then the one that is named
+			_, _ = io.Copy(io.Discard, at.Stdin)
+		}
 		return unfollowedError{name}
 	}
 	return err
@@ -256,6 +284,7 @@ func (f *follower) copy(at interp.HandlerContext, sources []string, to string) e
 		if info, err := f.tree().Stat(inTree(target)); strings.HasSuffix(to, "/") || err == nil && info.IsDir() {
 			target = path.Join(target, path.Base(source))
 		}
+		file.IsReadOnly, file.IsKept = false, false
 		f.Files[target] = file
 	}
 	return nil
@@ -276,7 +305,11 @@ func (f *follower) tree() fstest.MapFS {
 func inTree(name string) string { return path.Join(".", name) }
 
 func (f *follower) stat(_ context.Context, name string, _ bool) (fs.FileInfo, error) {
-	return f.tree().Stat(inTree(name))
+	info, err := f.tree().Stat(inTree(name))
+	if err != nil && f.holdsData(name) {
+		return f.dataSeem.stat()
+	}
+	return info, err
 }
 
 func (f *follower) open(ctx context.Context, name string, flag int, _ os.FileMode) (io.ReadWriteCloser, error) {
@@ -286,6 +319,8 @@ func (f *follower) open(ctx context.Context, name string, flag int, _ os.FileMod
 	switch {
 	case isBelow(name, "/dev"):
 		opened.name = ""
+	case file.IsReadOnly && flag != os.O_RDONLY:
+		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrPermission}
 	case flag&os.O_TRUNC != 0, !exists && flag&os.O_CREATE != 0:
 		f.Files[name] = conffile.File{Path: f.At.Path, Node: f.At.Node, Name: path.Base(name)}
 	case !exists:

@@ -27,7 +27,14 @@ type Start struct {
 	Mounts []Mount
 	// Pod is nil unless the program runs in Kubernetes.
 	Pod *Pod
+	// IsReplica is set if a manifest asks for this very pod. HasNewAddress is set if each new pod gets another IP address.
+	IsReplica, HasNewAddress bool
+	// Probes has the text of its container's probes. UnitType is the Type of its unit, or "" without a unit.
+	Probes, UnitType string
 
+	memoryLimit int64
+	// dataSeem says what a script finds in the folders that outlast a start.
+	dataSeem appearance
 	// node is the number of the node, and sources are the user's files in which the words of the command stand.
 	node    int
 	sources []conffile.File
@@ -41,6 +48,8 @@ type Mount struct {
 	// Volatile says why the volume loses its files, such as "an emptyDir, which ends with its pod". It is "" if it does not.
 	Volatile string
 	At       conffile.Line
+	// hasOnlyFiles is set for a ConfigMap or a Secret.
+	hasOnlyFiles bool
 }
 
 func (s Start) clone() Start {

@@ -2,6 +2,7 @@ package deployed
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -64,17 +65,22 @@ func wordsOf(text string, at conffile.Line) ([]string, error) {
 
 // readUnit returns the Start of a unit. The files after the first are its drop-ins.
 func (n *Node) readUnit(files []conffile.File) (s Start, err error) {
-	s = Start{node: n.Number, sources: files}.clone()
+	s = Start{UnitType: "simple", node: n.Number, sources: files}.clone()
 	name := strings.TrimSuffix(files[0].Name, ".service")
 	specifiers := strings.NewReplacer("%%", "%", "%H", s.hostname(), "%l", s.hostname(), "%m", s.hostname(), "%p", name, "%N", name)
 	var command string
 	var variableFiles conffile.Lines
 	for _, f := range files {
 		for l := range f.Lines("#;", true) {
-			key, value, _ := strings.Cut(l.Text, "=")
+			key, value, isSetting := strings.Cut(l.Text, "=")
 			switch l.Value = specifiers.Replace(strings.TrimSpace(value)); strings.TrimSpace(key) {
 			case "ExecStart":
 				s.At, command = conffile.Line{Path: l.Path, Node: l.Node, Number: l.Number}, strings.TrimLeft(l.Value, "-+!:")
+				if strings.Contains(strings.ToLower(command), "%i") {
+					n.input.differs(conffile.Value, l, "faultline does not know the name of this unit's instance.", "Put the name in the place of %i.")
+				}
+			case "Type":
+				s.UnitType = l.Value
 			case "WorkingDirectory":
 				s.Dir = strings.TrimPrefix(l.Value, "-")
 			case "EnvironmentFile":
@@ -87,6 +93,10 @@ func (n *Node) readUnit(files []conffile.File) (s Start, err error) {
 				for _, word := range words {
 					variable, value, _ := strings.Cut(word, "=")
 					s.Env[variable] = value
+				}
+			default:
+				if key = strings.TrimSpace(key); isSetting && !harmlessInUnit.MatchString(key) {
+					n.input.ignores(l, key)
 				}
 			}
 		}
@@ -142,12 +152,19 @@ func (n *Node) followCommand(s *Start) error {
 			s.Files[s.Abs(word)] = n.take(i)
 		}
 	}
+	before := s.clone()
 	if err := follow(s, n.input.kind.Programs); err != nil {
 		return fmt.Errorf("%s: %w; pass the script with --config too, or only the files that the server reads", s.At.Place(), err)
 	}
 	if s.Program == "" {
 		return fmt.Errorf("%s: this command does not start %s", s.At.Place(), n.input.kind.Name)
 	}
+	n.input.noteRestarts([]Start{*s}, func(data appearance) ([]Start, error) {
+		later := before.clone()
+		later.Files, later.dataSeem = maps.Clone(s.Files), data
+		err := follow(&later, n.input.kind.Programs)
+		return []Start{later}, err
+	})
 	return nil
 }
 

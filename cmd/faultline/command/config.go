@@ -54,7 +54,7 @@ func (env *Env) noteFiles(t faultline.Test) {
 		return
 	}
 	system, _ := j.System()
-	for _, sentence := range system.Config.Deployment.Summary() {
+	for _, sentence := range system.Config.Deployment.Differences.Sentences() {
 		hang(env.Stderr, "", sentence, env.width())
 	}
 	env.warn(system.Config.Deployment.Alarms()...)

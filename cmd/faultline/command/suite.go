@@ -26,12 +26,12 @@ import (
 )
 
 type suiteFlags struct {
-	shard, junit, markdown, figures, runs, seed string
-	json, quiet, failFast, resume               bool
-	annotations, dry, keep, ignoreKnownBugs     bool
-	parallel                                    int
-	hasParallel                                 bool // the user has given --parallel
-	examining                                   faultline.Shrinking
+	shard, junit, markdown, figures, runs, seed     string
+	json, quiet, failFast, resume                   bool
+	annotations, dry, strict, keep, ignoreKnownBugs bool
+	parallel                                        int
+	hasParallel                                     bool // the user has given --parallel
+	examining                                       faultline.Shrinking
 
 	release    suites.Release
 	deployment deploymentFlags
@@ -137,6 +137,7 @@ func newSuiteCmd(env *Env) *cobra.Command {
 	c.Flags().BoolVar(&f.failFast, "fail-fast", false, "stop after the first case that fails")
 	c.Flags().BoolVar(&f.resume, "resume", false, "continue the last interrupted execution of the same suite")
 	c.Flags().BoolVar(&f.dry, "dry-run", false, "check the suites and list their runs without running them")
+	c.Flags().BoolVar(&f.strict, "strict", false, "with --dry-run, exit with 1 if there is a warning")
 	c.Flags().BoolVar(&f.keep, "keep-clusters", false, "reuse containers between consecutive runs that have the same configuration and no faults")
 	c.Flags().DurationVar(&f.examining.Limit, "shrink", 0,
 		"after a failure, spend at most this time on experiments that show what it needs, for example 5m (default: 10m for your deployment)")
@@ -268,6 +269,20 @@ func suiteWarnings(s suites.Suite) []string {
 	return all
 }
 
+// dryRun shows what the suites would do.
+func (f *suiteFlags) dryRun(env *Env, all []suites.Suite) (err error) {
+	hasWarnings := slices.ContainsFunc(all, func(s suites.Suite) bool { return len(suiteWarnings(s)) > 0 })
+	if f.deployment.given() {
+		hasWarnings, err = len(all[0].Warnings) > 0, all[0].WritePlan(env.Stdout)
+	} else {
+		err = listRuns(env, all)
+	}
+	if err == nil && f.strict && hasWarnings {
+		return &exit.Error{Code: exit.Anomalies, Err: errors.New("--strict: there are warnings; see above")}
+	}
+	return err
+}
+
 func runSuites(ctx context.Context, env *Env, f *suiteFlags, paths []string) error {
 	var all []suites.Suite
 	var err error
@@ -292,11 +307,8 @@ func runSuites(ctx context.Context, env *Env, f *suiteFlags, paths []string) err
 	if err := files.claim(append(inputs, inputsOf(testsOf(all)...)...), f.dry); err != nil {
 		return err
 	}
-	if f.dry && f.deployment.given() {
-		return all[0].WritePlan(env.Stdout)
-	}
 	if f.dry {
-		return listRuns(env, all)
+		return f.dryRun(env, all)
 	}
 	if err := env.checkBinaries(ctx, !f.quiet && !f.json, testsOf(all)...); err != nil {
 		return err

@@ -35,6 +35,7 @@ func (d *deploymentFlags) add(flags *pflag.FlagSet) {
 	flags.DurationVar(&d.tolerance.MaxOutage, "max-outage", deployment.UsualOutage, "longest time in which your deployment may take no write")
 	flags.DurationVar(&d.tolerance.MaxLoss, "max-loss", 0,
 		"seconds of writes that a fault may lose if your deployment's settings explain that, for example 2s (default: none)")
+	flags.StringSliceVar(&d.tolerance.Accept, "accept", nil, "kinds of differences from your deployment that you accept, as its warnings name them")
 	flags.IntVar(&d.nodes, "nodes", 0, "number of nodes for --config (default: as many as the files suggest)")
 }
 
@@ -44,8 +45,10 @@ func (d *deploymentFlags) given() bool { return d.config != "" || d.compose != "
 func (f *suiteFlags) checkDeployment(names []string, isGiven func(flag string) bool) error {
 	d := f.deployment
 	switch {
-	case !d.given() && slices.ContainsFunc([]string{"known", "max-outage", "max-loss", "nodes"}, isGiven):
-		return exit.Usagef("--known, --max-outage, --max-loss and --nodes describe your deployment; add --config FILE or --compose FILE")
+	case f.strict && !f.dry:
+		return exit.Usagef("--strict needs --dry-run")
+	case !d.given() && slices.ContainsFunc([]string{"known", "accept", "max-outage", "max-loss", "nodes"}, isGiven):
+		return exit.Usagef("--known, --accept, --max-outage, --max-loss and --nodes describe your deployment; add --config FILE or --compose FILE")
 	case !d.given():
 		return nil
 	case d.tolerance.MaxOutage <= 0:
@@ -93,7 +96,7 @@ func deploymentSuite(ctx context.Context, env *Env, f *suiteFlags, system string
 	if s, err = suites.ForDeployment(ctx, lab, t, d.tolerance, f.dry); err != nil {
 		return s, err
 	}
-	env.warn(suiteWarnings(s)...)
+	env.warn(s.Warnings...)
 	if f.cases != nil {
 		s.Cases, err = casesNamed(s, f.cases)
 	}

@@ -65,8 +65,9 @@ func (j Job) describeFiles(a *rundir.About) {
 	if j.test.Config == "" {
 		return
 	}
-	for _, sentence := range j.system.Config.Deployment.Summary() {
+	for _, sentence := range j.system.Config.Deployment.Differences.Sentences() {
 		a.Settings = append(a.Settings, rundir.Setting{Name: "--config", Value: j.test.Config, Doc: sentence})
 	}
-	a.Unhonoured = j.system.Config.Deployment.Alarms()
+	about := j.system.Config.Deployment
+	a.Unhonoured = slices.Concat(about.Alarms(), about.Differences.Where(conffile.Kind.Misleads).Sentences())
 }

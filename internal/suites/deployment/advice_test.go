@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -171,7 +170,7 @@ func TestAnEditThatCanJoinServersGetsNoSteps(t *testing.T) {
 }
 
 // Faultline's restarts keep the disks, but a new pod has a new emptyDir.
-func TestNoRestartIsAdvisedOrPassedIfTheDataEndWithThePod(t *testing.T) {
+func TestNoRestartIsAdvisedIfTheDataEndWithThePod(t *testing.T) {
 	s := three(time.Second)
 	s.About.EndsWithPod, s.About.Backup, s.About.RestorePage = true, "Back up.", "https://vendor.example/restore"
 	s.About.Key = func(line string) string { return line }
@@ -180,9 +179,5 @@ func TestNoRestartIsAdvisedOrPassedIfTheDataEndWithThePod(t *testing.T) {
 	got := a.adviceFor(&trial{Edit: conffile.Edit{Lines: []string{"forceSync=yes"}}})
 	if !strings.HasPrefix(got, "Back up.") || !strings.Contains(got, s.About.RestorePage) || strings.Contains(got, "restart") {
 		t.Errorf("got %q", got)
-	}
-	all := s.Situations()
-	if all[slices.IndexFunc(all, func(s Situation) bool { return s.Name == conffile.RollingRestart })].Impossible == "" {
-		t.Error("the rolling restart is tested with the data of the old pods")
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/faultline-dev/faultline/checker"
 	"github.com/faultline-dev/faultline/checker/coverage"
@@ -78,6 +79,7 @@ func (s Situation) judge(r rundir.Results, parts map[string]rundir.Results, writ
 	j := &judgement{Situation: s, results: r, gaps: map[string]string{}}
 	if r.Error != "" && r.Ops.Total == 0 {
 		j.judgeStart(read)
+		j.judgeDifferences()
 		return j.row
 	}
 	if writes != nil && writes.Len() > 0 {
@@ -99,13 +101,34 @@ func (s Situation) judge(r rundir.Results, parts map[string]rundir.Results, writ
 	if remark := s.subject.About.Remarks[s.Name]; remark != "" {
 		j.note("%s", remark)
 	}
-	if len(s.subject.About.Gaps) > 0 {
-		j.doubt("the test lacks a part of your deployment, as the warning says")
-	}
+	j.judgeDifferences()
 	slices.SortStableFunc(j.row.Risks, worstFirst)
 	j.explain(read)
 	j.row.Cells = j.cells()
 	return j.row
+}
+
+// judgeDifferences keeps a row from passing if the test is not what the user runs. If the servers lack some of the user's
+// settings, the row cannot fail either.
+func (j *judgement) judgeDifferences() {
+	open := j.subject.Open(j.Name)
+	if len(open) == 0 {
+		return
+	}
+	j.doubt("the test differs from your deployment, as the warnings say. To accept that, add --accept " + strings.Join(open.Kinds(), ","))
+	if len(open.Where(conffile.Kind.Misleads)) > 0 {
+		for _, risk := range j.row.Risks {
+			j.note("The missing settings may explain this: %s", risk.Note)
+		}
+		j.row.Risks, j.row.Suspected = nil, nil
+	}
+}
+
+// hasHitFiles reports whether a power cut has found a server writing to the disk that it cuts.
+func (f fault) hasHitFiles() bool {
+	facts, _ := f.Evidence.(map[string]any)
+	damage, _ := facts["damage"].(map[string]any)
+	return damage["cut"] != nil || damage["lost"] != nil
 }
 
 func (j *judgement) measure(writes *history.History) {
@@ -114,6 +137,9 @@ func (j *judgement) measure(writes *history.History) {
 	j.row.IsMeasured = j.Name == Calm || len(j.faults) > 0
 	if !j.row.IsMeasured {
 		j.doubt("its fault never took effect")
+	}
+	if (j.Name == conffile.PowerCut || j.Name == conffile.CutInRewrite) && !slices.ContainsFunc(j.faults, fault.hasHitFiles) {
+		j.doubt("no server was writing to its data folder when the power failed, so the cut may not have reached its files")
 	}
 	if j.away > 0 {
 		j.judgeFailovers()

@@ -38,6 +38,9 @@ func injected(name string, from, to time.Duration, targets ...string) (events []
 	kind, arg, _ := strings.Cut(name, ":")
 	add := func(at time.Duration, typ history.Type, phase string) {
 		e := evidence.Event{ID: fmt.Sprint(name, from), Arg: arg, Phase: phase, Targets: targets, TookEffect: true}
+		if len(targets) > 1 { // only a cut of all nodes finds one that writes
+			e.Evidence = map[string]any{"damage": map[string]any{"cut": 1}}
+		}
 		events = append(events, history.Event{Process: history.Nemesis, Time: at, Type: typ, F: kind, Value: e.Value()})
 	}
 	add(from-time.Second, history.Invoke, evidence.Start)
@@ -130,6 +133,7 @@ func TestARowPassesOnlyIfTheServersHaveEndedItsOutage(t *testing.T) {
 		"only the empty leader serves":   {usual, conffile.LeaderLosesDisk, between(6, 27, "n1"), erase, 0, "no fail-over, until it is back"},
 		"writes need the follower":       {usual, conffile.NodeLosesDisk, between(6, 14, "n1"), eraseFollower, 0, "outage, until it is back"},
 		"the power is back in time":      {strict, conffile.PowerCut, between(6, 19, "n1"), power, 0, "3.0 s"},
+		"the cut has reached no file":    {strict, conffile.PowerCut, between(6, 19, "n1"), injected("disk:lose-unsynced", 6*s, 16*s, "n1"), 0, "3.0 s?"},
 		"the start takes too long":       {strict, conffile.PowerCut, between(6, 25, "n1"), power, 0, "outage, 9.0 s"},
 		"the writes never resume":        {usual, conffile.PowerCut, between(6, 99, ""), power, 0, "outage, does not end"},
 		"faultline frees the memory":     {usual, conffile.Full, between(7, 9.2, "n1"), fill, 0, "until repaired"},

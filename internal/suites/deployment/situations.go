@@ -49,6 +49,8 @@ const Calm = conffile.Calm
 type Tolerance struct {
 	// Outage is the longest time without a successful write. Loss is the most seconds of writes that a fault may lose.
 	Outage, Loss time.Duration
+	// Differences are the kinds that keep no situation from passing.
+	Differences []conffile.Kind
 }
 
 // UsualOutage is the default of Tolerance.Outage. The slowest default of a fail-over, that of Sentinel, needs 35 s.
@@ -74,6 +76,11 @@ type Subject struct {
 	Unmeasured bool
 	// Services are those of a Compose file, with their nodes and images. Otherwise it is nil.
 	Services []clients.Service
+}
+
+// Open returns the differences from the user's files that keep a situation from passing.
+func (s Subject) Open(situation string) conffile.Differences {
+	return s.About.Differences.Open(s.Tolerance.Differences...).Where(func(k conffile.Kind) bool { return k.Affects(situation) })
 }
 
 // Workloads returns those that the table needs. A set shows which writes were lost, and when none succeeded.
@@ -250,9 +257,6 @@ func cued(cue conffile.Cue, situations ...Situation) []Situation {
 
 // rollingRestart shuts each server down and starts it again, and waits for all nodes before the next.
 func (s Subject) rollingRestart() Situation {
-	if s.About.EndsWithPod {
-		return Situation{Name: conffile.RollingRestart, Impossible: "each new pod would start without its data, but faultline's restart keeps them"}
-	}
 	var rounds []string
 	for _, node := range s.Servers {
 		rounds = append(rounds, fmt.Sprintf("{away: [%s], fault: stop, end: at-once, for: 200ms}", node), "{for: 2s}")
