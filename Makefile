@@ -367,7 +367,7 @@ timed-%:
 
 .PHONY: ci-tests ci-integration ci-background ci-images
 ci: export FAULTLINE_EACH_COMMIT = 1
-ci: build ## run all that CI runs for each commit, and print how long each phase takes; needs Docker
+ci: build ## run the checks that CI runs after the tests, and print how long each phase takes; needs Docker
 	$(MAKE) -j2 ci-tests ci-background
 	$(MAKE) -j1 $(call timed,local-faults smoke core integration-alone)
 
@@ -377,7 +377,7 @@ ALSO_IN_SIM_BUGS := ^Test(SameSeedSameBytes|ShrinkAndReplay|ShrinkNeedsTheBug|Fi
 # ci-images waits here if the background has not built all images yet, so that no test waits for one.
 # The last line keeps all processors busy, and would make the tests with real nodes miss their deadlines.
 ci-tests:
-	$(MAKE) -j1 SERIES_SKIP='$(ALSO_IN_SIM_BUGS)' $(call timed,test verify series ci-images ci-integration)
+	$(MAKE) -j1 SERIES_SKIP='$(ALSO_IN_SIM_BUGS)' $(call timed,verify series ci-images ci-integration)
 	$(MAKE) -j1 $(call timed,race sim-bugs)
 
 # These jobs use the processors while the tests wait. Add no test here: at this priority, it could miss a deadline.
