@@ -4,7 +4,7 @@
 #   picture.sh FAULTLINE PICTURE
 set -euo pipefail
 faultline=$1 picture=$2
-width=830 # GitHub shows a README in this width, so the text is not shrunk
+width=860 # about the width in which GitHub shows a README, so the text stays readable
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 
