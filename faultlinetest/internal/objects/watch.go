@@ -47,12 +47,13 @@ type watch struct {
 type watching struct {
 	object  *Object
 	rest    generator.Generator
+	nodes   layout
 	watches []watch
 }
 
 // withWatches returns a generator in which some of the workers poll.
 func (o *Object) withWatches(rest generator.Generator, nodes layout, workers int) generator.Generator {
-	w := watching{object: o, rest: rest}
+	w := watching{object: o, rest: rest, nodes: nodes}
 	for worker := range workers {
 		if nodes.polls(worker) {
 			w.watches = append(w.watches, watch{key: watchedPrefix + strconv.Itoa(worker), poller: worker})
@@ -64,7 +65,9 @@ func (o *Object) withWatches(rest generator.Generator, nodes layout, workers int
 // Next implements generator.Generator. A worker that cannot draw the needed kind of operation performs an ordinary one.
 func (w watching) Next(c generator.Context) (generator.Step, generator.Generator) {
 	polled := slices.IndexFunc(w.watches, func(x watch) bool { return x.poller == c.Worker })
-	due := slices.IndexFunc(w.watches, func(x watch) bool { return x.nextWrite <= c.Now })
+	// A write at the poller's own node would be cut off with the poller, and could not show that it serves an old value.
+	isElsewhere := func(x watch) bool { return w.nodes == 1 || x.poller%int(w.nodes) != c.Worker%int(w.nodes) }
+	due := slices.IndexFunc(w.watches, func(x watch) bool { return x.nextWrite <= c.Now && isElsewhere(x) })
 	var op history.Event
 	var found bool
 	switch {
