@@ -280,7 +280,7 @@ func TestAFaultWaitsUntilItsNodeIsBack(t *testing.T) {
 // of coverage.
 func TestAnObjectHasNoVerdictWithoutItsLastFaults(t *testing.T) {
 	run, failure, _ := testShelf(t, &shelf{bootTime: 55 * time.Second}, func(o *shelfObject) { o.Test.Time, o.Test.Rate = 0, 25 })
-	namesFault := regexp.MustCompile(`kill-\d+ \(kill:one\) never started`).MatchString(failure)
+	namesFault := regexp.MustCompile(`kill-\d+ \(kill:one\) did not happen`).MatchString(failure)
 	if run.Verdict != checker.Unknown || !namesFault || len(run.Power.Missing) > 0 {
 		t.Errorf("got %v, with the missing coverage %q\n%s", run.Verdict, run.Power.Missing, failure)
 	}

@@ -3,11 +3,8 @@ package nemesis
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
-
-	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
 // This file plays a schedule with Patience: a slow machine delays its faults. If a Tour loses one, that is an error.
@@ -36,8 +33,7 @@ func (x *executor) runPatient(ctx context.Context, plan Plan) (Plan, error) {
 		return done, nil // faults would only hide why nothing works
 	}
 	late := x.now() - done.Steps[0].At
-	rest := done.Steps
-	for {
+	for rest := done.Steps; ; {
 		late = max(0, late).Round(time.Millisecond)
 		done.Time = min(done.Time+late, plan.Time+plan.Patience)
 		for i := range rest {
@@ -50,7 +46,6 @@ func (x *executor) runPatient(ctx context.Context, plan Plan) (Plan, error) {
 		rest = rest[len(group):]
 		x.latest = x.base + end + stepPatience
 		x.play(ctx, group)
-		x.fail(missedInTour(group, min(x.latest, x.base+plan.Time+plan.Patience)))
 		if !x.awaitNodes(ctx, group) {
 			done.Time = max(done.Time, round(x.now()))
 			break // the run's last check reports that node
@@ -61,24 +56,10 @@ func (x *executor) runPatient(ctx context.Context, plan Plan) (Plan, error) {
 	}
 	x.env.Reactions.EndAt(done.Time)
 	if ctx.Err() == nil { // otherwise the run says why it was stopped
-		x.fail(leftOut(rest))
+		x.fail(missedInTour(done.Steps, x.base+plan.Time+plan.Patience))
 	}
 	x.fail(x.retry(context.WithoutCancel(ctx), x.env.restore))
 	return done, errors.Join(x.errs...)
-}
-
-// leftOut returns an error that names the steps of a Tour for which no time was left, or nil.
-func leftOut(rest []Step) error {
-	var names []string
-	for len(rest) > 0 && rest[0].inTour {
-		group, _ := overlapping(rest)
-		names, rest = append(names, group[0].nameInTour()), rest[len(group):]
-	}
-	if names == nil {
-		return nil
-	}
-	return fmt.Errorf("%s never started, because the nodes or the clients took too long to recover from earlier faults; "+
-		"repeat the test on an idle machine, or test fewer faults with --nemesis", phrase.List(names))
 }
 
 // overlapping returns the first step together with all that are planned to overlap with it, and when the last of them

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline/history/traits"
+	"github.com/faultline-dev/faultline/internal/base/phrase"
 )
 
 // This file fits a schedule in turns to clients of which faultline knows neither the timeouts nor the leases.
@@ -66,35 +67,31 @@ func (p Plan) Tour(faults []Fault) Plan {
 	return p
 }
 
-// missedInTour returns why a step of a Tour has not happened, or nil. Coverage asks only that each kind of fault took
-// effect once, so a short cut would stand in for the long one. group is that step, or the steps of its burst, of which
-// one is enough. No fault could last beyond `latest`.
-func missedInTour(group []Step, latest time.Duration) error {
-	first := group[0]
+// missedInTour returns an error that names the steps of a Tour that have not happened, or nil. Coverage asks only that
+// each kind of fault took effect once, so a short cut would stand in for the long one. The clients have worked until end.
+func missedInTour(steps []Step, end time.Duration) error {
 	hasHappened := func(s Step) bool {
 		if s.isLongCut {
-			return s.Done != nil && s.Done.Bit && s.Done.Start+s.For <= latest
+			return s.Done != nil && s.Done.Bit && s.Done.Start+s.For <= min(s.Done.End, end)
 		}
 		return s.Done != nil && (s.Done.Bit || s.Done.Error == "") // a repetition may meet an idle link
 	}
-	if !first.inTour || slices.ContainsFunc(group, hasHappened) {
+	var names []string
+	for len(steps) > 0 && steps[0].inTour {
+		burst, _ := overlapping(steps)
+		steps = steps[len(burst):]
+		switch first := burst[0]; {
+		case slices.ContainsFunc(burst, hasHappened): // one message is enough
+		case first.isLongCut:
+			names = append(names, fmt.Sprintf("the long cut (%s for %v)", first.Spec(), first.For))
+		default:
+			names = append(names, fmt.Sprintf("%s (%s)", first.ID, first.Spec()))
+		}
+	}
+	if names == nil {
 		return nil
 	}
-	if first.Done != nil && first.Done.Bit {
-		return fmt.Errorf("%s started too late to last that long; repeat the test on an idle machine", first.nameInTour())
-	}
-	if first.Done != nil && first.Done.Error != "" {
-		return fmt.Errorf("%s never started: %s", first.nameInTour(), first.Done.Error)
-	}
-	return fmt.Errorf("%s never took effect", first.nameInTour())
-}
-
-// nameInTour returns what an error calls a step of a Tour.
-func (s Step) nameInTour() string {
-	if s.isLongCut {
-		return fmt.Sprintf("the long cut (%s for %v)", s.Spec(), s.For)
-	}
-	return fmt.Sprintf("%s (%s)", s.ID, s.Spec())
+	return fmt.Errorf("%s did not happen as planned; if the machine was busy, repeat the test", phrase.List(names))
 }
 
 // turn tells apart the faults that a user asks for one by one. The other variants of a fault take turns.

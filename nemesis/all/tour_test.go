@@ -95,9 +95,9 @@ func TestATourNamesTheStepThatHasNotHappened(t *testing.T) {
 	}{
 		"all triggers fire":           {2 * burst, 0, ""},
 		"one trigger of a burst":      {burst + 1, 0, ""},
-		"no trigger of the long cut":  {burst, 0, longCut + "never started: "},
-		"no trigger at all":           {0, 0, "request-1 (request:cut-client) never started: "},
-		"the triggers fire very late": {2 * burst, 12 * time.Second, longCut + "started too late"},
+		"no trigger of the long cut":  {burst, 0, longCut + "did not happen"},
+		"no trigger at all":           {0, 0, "request-1 (request:cut-client) and " + longCut},
+		"the triggers fire very late": {2 * burst, 12 * time.Second, longCut + "did not happen"},
 	} {
 		plan := nemesis.Plan{Time: nemesis.TourTime, Steps: []nemesis.Step{cut}}.Tour(all.All()).InBursts()
 		plan.Patience = time.Minute
