@@ -16,10 +16,10 @@ var (
 	withValue = regexp.MustCompile("`?--([a-z-]+)(?: (\\d(?:[\\w.]*\\w)?|(?:promised|docker|search|auto|partition|disk)(?:[:,][\\w-]+)*))?`?")
 )
 
-// Without removes the advice that names one of the flags, such as "--interval".
-func Without(message string, flags ...string) string {
+// Without removes the advice that names a flag which the reader lacks. lacks gets a text such as "--interval".
+func Without(message string, lacks func(flag string) bool) string {
 	return advice.ReplaceAllStringFunc(message, func(text string) string {
-		if slices.ContainsFunc(anyFlag.FindAllString(text, -1), func(flag string) bool { return slices.Contains(flags, flag) }) {
+		if slices.ContainsFunc(anyFlag.FindAllString(text, -1), lacks) {
 			return ""
 		}
 		return text

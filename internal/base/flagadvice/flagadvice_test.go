@@ -7,13 +7,14 @@ import (
 )
 
 func TestWithoutRemovesOnlyTheAdviceForMissingFlags(t *testing.T) {
+	lacks := func(flag string) bool { return flag == "--interval" || flag == "--max-outage" }
 	for message, want := range map[string]string{
 		"n1 took no writes for 9 s. To fail such a run, set --max-outage.":        "n1 took no writes for 9 s.",
 		"no add succeeded: give the system more time (--interval), or see errors": "no add succeeded: give the system more time, or see errors",
 		"no lease expired: use --opt ttl=1s, or omit --time and --interval":       "no lease expired: use --opt ttl=1s",
 		"only 2 reads; use a higher --rate":                                       "only 2 reads; use a higher --rate",
 	} {
-		if got := flagadvice.Without(message, "--interval", "--max-outage"); got != want {
+		if got := flagadvice.Without(message, lacks); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

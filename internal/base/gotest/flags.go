@@ -19,13 +19,10 @@ var (
 // fields lacks belong to other programs, and stay.
 func WithoutFlags(message string, fields map[string]string) string {
 	message = strings.ReplaceAll(message, "faultline hunt --client", "faultlinetc.Hunt")
-	var lacking []string
-	for flag, field := range fields {
-		if field == "" {
-			lacking = append(lacking, flag)
-		}
-	}
-	message = flagadvice.Without(message, lacking...)
+	message = flagadvice.Without(message, func(flag string) bool {
+		field, isOurs := fields[flag]
+		return isOurs && field == ""
+	})
 	message = optionFlag.ReplaceAllStringFunc(message, func(flag string) string {
 		match := optionFlag.FindStringSubmatch(flag)
 		name, value := match[1], match[2]

@@ -18,9 +18,9 @@ import (
 	"github.com/faultline-dev/faultline/reports/verdict"
 )
 
-// withHuntFlags removes the advice from a run's message that needs a flag which `faultline hunt` lacks.
-func withHuntFlags(message string) string {
-	return flagadvice.Without(message, "--interval", "--level", "--max-outage", "--engine")
+// huntLacks reports whether a run's advice can name a flag that `faultline hunt` does not have.
+func huntLacks(flag string) bool {
+	return flag == "--interval" || flag == "--max-outage" || flag == "--engine" || flag == "--level"
 }
 
 // CaseOf returns the case of a stored or an unstored run. failed is the error of the run.
@@ -33,7 +33,7 @@ func CaseOf(search string, run runner.Outcome, failed error) findings.Case {
 	if c.Outcome == verdict.Passed && len(c.Shown) > 0 { // design limitations that the promise allows
 		c.Outcome = verdict.Documented
 	}
-	c.Why, c.Failovers = OneLine(withHuntFlags(c.Why)), run.Failovers
+	c.Why, c.Failovers = OneLine(flagadvice.Without(c.Why, huntLacks)), run.Failovers
 	c.IgnoresTTL = run.IgnoresTTL
 	for _, s := range Executed(run.Folder).Steps {
 		relevant := faultOf(run.Results, s.ID).Relevant

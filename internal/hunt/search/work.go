@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/faultline-dev/faultline/internal/base/flagadvice"
 	"github.com/faultline-dev/faultline/internal/explain/findings"
 	"github.com/faultline-dev/faultline/internal/run/runner"
 	"github.com/faultline-dev/faultline/reports"
@@ -121,7 +122,7 @@ func RecordResult[C any](c *Core, s Learner[C], tried C, r Result) error {
 	if r.Run.Folder != "" {
 		limits := reports.Limits(r.Run.Results, r.Run.Folder)
 		for i, limit := range limits {
-			limits[i].Text = withHuntFlags(limit.Text)
+			limits[i].Text = flagadvice.Without(limit.Text, huntLacks)
 		}
 		e.Limits = render.TallyOf(limits)
 	}
