@@ -93,15 +93,12 @@ verdict, 254 bad input.`,
 
   ./my-test | faultline check -
   faultline check --join client0.jsonl client1.jsonl
-  faultline check --initial 0 registers.edn
   faultline check --field obj=key,won=applied,colour=ignore history.csv
   faultline check --op 0=put,1=get,2=delete porcupine.json
   faultline check --outcome ErrGone=absent,503=info,dequeue:-1=absent history.jsonl
   faultline check --reply incr=previous counter.jsonl
   faultline check --level causal --clients 10 history.edn
-  faultline check --level eventual counter.edn
   faultline check --ignore negative-value --initial 100 bank.edn
-  faultline check --timeout 5s --memory 512MiB --json history.jsonl
   faultline check --client "python3 client.py" history.jsonl
   faultline check --edn history.edn runs/latest`,
 		Args: cobra.MinimumNArgs(1),

@@ -253,10 +253,7 @@ crashed, 254 bad input, 255 ERROR (the system could not be tested).`,
 		Example: `  faultline suite core             test a lock, a register and a cache on four systems
   faultline suite mine.yaml        run your own list of tests, or compare configurations
   faultline run --system etcd      run one test
-  faultline run --bug stale-read   see what a bug looks like; needs no Docker
-
-  faultline hunt --system redis --client "python3 my_lock.py"
-  faultline check history.jsonl    check a recorded history`,
+  faultline run --bug stale-read   see what a bug looks like; needs no Docker`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          noArgs,

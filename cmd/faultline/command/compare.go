@@ -55,9 +55,6 @@ or has no verdict any more.`,
 		Example: `  faultline run --system etcd --nemesis partition --runs runs/reads
   faultline run --system etcd --nemesis partition --runs runs/reads --opt reads=serializable
   faultline compare --html compare.html runs/reads
-
-  faultline compare runs/etcd-register-*
-  faultline compare --html compare.html --baseline last-release/ runs/
   faultline compare --baseline last-release/ --gate "stale reads" runs/`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

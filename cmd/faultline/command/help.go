@@ -41,24 +41,19 @@ type shortHelp struct {
 	flags      string // the few flags that most users need
 }
 
-// shortHelps returns them by the names of their commands. The other commands show everything.
-func shortHelps() map[string]shortHelp {
-	return map[string]shortHelp{
+// shortHelpOf returns the short help of c, and whether the user has asked for it. Other commands always show everything.
+func shortHelpOf(c *cobra.Command) (_ shortHelp, isShort bool) {
+	short, exists := map[string]shortHelp{
 		"faultline": {2, ""},
 		"suite":     {3, "case version config opt shrink junit dry-run"},
 		"run":       {2, "system workload nemesis time opt level version on seed"},
 		"hunt":      {2, "system client version for known ignore-known-bugs resume"},
 		"check":     {2, "level model ladder html json"},
-		"init":      {4, "client language operations compose ci suite"},
+		"init":      {3, "client language operations compose ci suite"},
 		"replay":    {2, "system client config binary image"},
 		"shrink":    {1, "limit against system client config binary"},
 		"compare":   {2, "html verbose baseline gate"},
-	}
-}
-
-// shortHelpOf returns the short help of c, and whether the user has asked for it.
-func shortHelpOf(c *cobra.Command) (_ shortHelp, isShort bool) {
-	short, exists := shortHelps()[c.Name()]
+	}[c.Name()]
 	return short, exists && !c.Flags().Changed(helpAll)
 }
 
@@ -150,11 +145,10 @@ func printCommands(w io.Writer, c *cobra.Command, width int) {
 			}
 		}
 	}
-	if _, isShort := shortHelpOf(c); isShort {
-		return
-	}
-	for _, sub := range left {
-		line(sub)
+	if _, isShort := shortHelpOf(c); !isShort {
+		for _, sub := range left {
+			line(sub)
+		}
 	}
 }
 

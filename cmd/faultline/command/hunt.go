@@ -58,23 +58,16 @@ folders that a kill or a power cut could leave. It tries each of these briefly, 
 most time to what shows something new.
 
 Each cause is one finding: a bug, a known bug, or a design limitation of your program. At the
-end the hunt replays and shrinks each bug, and drafts a report.
-
-Exit codes: 0 valid, 1 a finding that is not accepted, 2 too little was tested, 253 faultline
-crashed (--resume continues the hunt), 254 bad input, 255 the tests could not be performed.`,
+end the hunt replays and shrinks each bug, and drafts a report.`,
 		Example: `  faultline hunt --system etcd --version 3.5.12 --for 20m
   faultline hunt --system redis --client "python3 my_lock.py"
-  faultline hunt --system redis+postgres --client "python3 shop.py"
   faultline hunt --system etcd --for 1h --ignore-known-bugs         fail only for new bugs
 
   faultline hunt --system postgres --client "python3 shop.py" --only redeem,redeem
   faultline hunt --system etcd --version 3.5.12 --for 20m --resume --against 3.7.3
-  faultline hunt --system etcd --binary bin/etcd --for 20m          your own build
   faultline hunt --system etcd --for 1h --known accepted.yaml       fail only for other findings
   faultline hunt --system ./mystore.yaml --for 8h --shard 3/20      see 'faultline merge'
-  faultline hunt --system ./mystore.yaml --stage crashes --for 2m   only crash states
-  faultline hunt --system zookeeper --stage rounds --for 3m         only partitions in rounds
-  faultline hunt --system redis --workload durability --findings 1`,
+  faultline hunt --system ./mystore.yaml --stage crashes --for 2m   only crash states`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			f.test = spec.WithSomeSeed(f.test)
 			if err := f.parse(env); err != nil {

@@ -30,7 +30,6 @@ Python 3 is installed. Then replace the store and the client by your own, in any
 With --ci, it also writes a suite into the folder, and a workflow for GitHub Actions into the folder's
 Git repository. If the lock, the store or the system file exists already, it writes only these two.
 An application needs no suite: its workflow runs the hunt.
-
 With --ci --suite core, it writes only a workflow, which runs that included suite.
 
 With --custom, it writes a client program with its own operations and their model (default folder:
@@ -47,12 +46,11 @@ func newInitCmd(env *Env) *cobra.Command {
 		Use:   "init [FOLDER]",
 		Short: "Write a working example, to test your own application, lock or store",
 		Long:  initHelp,
-		Example: `  faultline init --client redis --language python
+		Example: `  faultline init --client zookeeper --language java zklock
   faultline init --client postgres --operations --ci
   faultline init --ci --suite core
   faultline init
 
-  faultline init --client zookeeper --language java zklock
   faultline init --client redis+postgres --operations --pytest
   faultline init --custom --language go
   faultline init --compose compose.yaml --ci

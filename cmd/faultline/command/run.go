@@ -71,7 +71,6 @@ under partitions and kills; that needs neither Docker nor root.`,
   faultline run --system zookeeper --workload lock --nemesis partition,kill --time 30s
   faultline run --system etcd --nemesis partition --opt reads=serializable
 
-  faultline run --system etcd --on docker --nemesis partition,kill,pause --time 30s
   faultline run --system etcd --workload register,lock,cache --opt lock:ttl=2s
   faultline run --system redis --binary src/redis-server    your own build
   faultline run --system zookeeper --config zoo.cfg         your own settings
@@ -255,7 +254,6 @@ recorded run: repeat them with --opt. The same applies to the options of a syste
 that differ from their defaults.`,
 		Example: `  faultline replay runs/latest
   faultline replay --system ./mystore.yaml runs/latest
-
   faultline replay --image quay.io/coreos/etcd:v3.5.2 runs/latest
   faultline replay --nodes n1=10.0.0.1:6379 --opt password-env=REDIS_PASSWORD runs/latest`,
 		Args: cobra.ExactArgs(1),
@@ -300,7 +298,6 @@ For safety, some settings are not taken from the recorded run. As with replay, p
 again with --image, --binary, --version, --system, --nodes, --target, --faults or --opt.`,
 		Example: `  faultline shrink runs/latest
   faultline shrink runs/latest --binary bin/etcd --against 3.6.16
-
   faultline shrink runs/latest --tries 10 --keep 0.3 --limit 20m`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -58,15 +58,11 @@ add the line 'compare: true', and leave out expect and nemesis. Each case then n
 three nodes. 'faultline list systems NAME' shows the options for opts, and 'config: FILE' starts
 the servers of a case with your own settings.
 
-The suite core ends with a grid that says what each system promises, what happened, and what
-Porcupine found. A weakness that the vendor documents is DOCUMENTED, and does not fail the suite.
-'faultline init --ci --suite core' sets it up for CI, and 'faultline init --ci' writes a suite
-for your own lock or store.
-
 The bundled suites zookeeper, redis, etcd and raft test what the system promises about
 registers, locks, caches, sessions, watches and durability. They end with a table that shows
 across which events each promise was tested, such as an election or a power cut. A known
 bug fails them if a newer release fixes it. Otherwise they name it with its workaround, and pass.
+The suites models, locks and caches compare systems. 'faultline init --ci' sets a suite up for CI.
 
 With --config or --compose, the suite tests your deployment of redis, valkey, zookeeper or etcd
 instead. Its table says what is lost if the leader fails, after a power cut, and in other
@@ -74,17 +70,7 @@ situations. Experiments then find the line that prevents it. --max-outage and
 --max-loss say what you allow in every situation, and --known accepts single risks.
 
 --opt changes an option in each case that has it, unless the case is about that option.
-For example, a case about Sentinel ignores --opt mode=single.
-
---shrink finds the cause of a failed case by experiments. It repeats the run on the release
-that your build replaces, without faults, with single workloads, fewer rounds and without each
-of your settings. The result says what the anomaly needs, and gives a short command that shows it.
-
-The suites models, locks and caches compare systems.
-
-Exit codes: 0 all cases were as expected, 1 a case failed, 2 a case had no verdict, 253 faultline
-crashed (--resume continues the suite), 254 bad input (nothing was run), 255 a test could
-not be performed.`
+For example, a case about Sentinel ignores --opt mode=single.`
 
 func newSuiteCmd(env *Env) *cobra.Command {
 	f := &suiteFlags{}
@@ -101,9 +87,7 @@ func newSuiteCmd(env *Env) *cobra.Command {
   faultline suite etcd --binary bin/etcd --shrink 5m
   faultline suite redis --config redis.conf --config sentinel.conf
   faultline suite etcd --compose compose.yaml --known accepted.yaml
-  faultline suite raft --bug stale-read
   faultline suite --parallel 2 --junit junit.xml --markdown "$GITHUB_STEP_SUMMARY" suite.yaml
-  faultline suite --shard 2/4 suite.yaml
   faultline suite --resume soak`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
