@@ -47,7 +47,7 @@ func (e Expect) judged(o Outcome) Outcome {
 	case o.row.Has(conffile.NoStart),
 		len(e.acceptance.known.New(o.row.Risks...)) > 0 && (o.Error == "" || o.Results.Verdict == checker.Invalid):
 		o.State = Unexpected
-	case o.Error != "" && (o.row.Suspected == nil || !o.Results.Overloaded()):
+	case o.Error != "" && (o.row.Suspected == nil || !o.Results.Overloaded() && !o.row.LacksSettings):
 		o.State = Untested
 	case o.row.Doubt != "":
 		o.State = Undecided
@@ -85,7 +85,8 @@ func (s Suite) neverServes(o Outcome) bool {
 	if s.survey == nil || s.Cases[o.Case].Name != deployment.Calm {
 		return o.row.Has(conffile.NoStart)
 	}
-	return o.Error != "" && o.Results.Ops.Total == 0 || o.State == Untested || o.row.Has(conffile.NoStart) || !o.State.Allowed() && o.row.Outage.Ending == deployment.Never
+	hasNotStarted := o.Error != "" && o.Results.Ops.Total == 0 || o.State == Untested || o.row.Has(conffile.NoStart)
+	return hasNotStarted || !o.State.Allowed() && o.row.Outage.Ending == deployment.Never
 }
 
 // Tolerance is what an operator accepts in a deployment.

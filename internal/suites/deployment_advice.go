@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/faultline-dev/faultline"
-	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/internal/explain/examine"
 	"github.com/faultline-dev/faultline/internal/run/job"
 	"github.com/faultline-dev/faultline/internal/run/runner"
@@ -65,8 +64,7 @@ func (m Summary) casesToAdvise() []CaseSummary {
 	var first, others []CaseSummary
 	var seen []deployment.Risk
 	for _, c := range m.Cases {
-		lacksSettings := len(m.Suite.survey.subject.Open(c.Name).Where(conffile.Kind.Misleads)) > 0 // no line of the user is to blame then
-		if len(c.Runs) == 0 || c.Runs[0].Folder == "" || lacksSettings {
+		if len(c.Runs) == 0 || c.Runs[0].Folder == "" || c.Runs[0].row.LacksSettings {
 			continue
 		}
 		fresh := c.freshRisks()

@@ -26,6 +26,8 @@ type Row struct {
 	Outage           Outage
 	// IsMeasured is set if the situation has occurred, and Loss and Outage come from its history.
 	IsMeasured bool
+	// LacksSettings is set if faultline could not read a part of the files, so that no line of the user is to blame.
+	LacksSettings bool
 	// Doubt says why the row cannot pass even without a risk, or is "".
 	Doubt string
 	// Notes are sentences on what else has happened.
@@ -116,11 +118,12 @@ func (j *judgement) judgeDifferences() {
 		return
 	}
 	j.doubt("the test differs from your deployment, as the warnings say. To accept that, add --accept " + strings.Join(open.Kinds(), ","))
-	if len(open.Where(conffile.Kind.Misleads)) > 0 {
-		for _, risk := range j.row.Risks {
-			j.note("The missing settings may explain this: %s", risk.Note)
-		}
-		j.row.Risks, j.row.Suspected = nil, nil
+	if j.row.LacksSettings = len(open.Where(conffile.Kind.Misleads)) > 0; !j.row.LacksSettings {
+		return
+	}
+	j.row.Risks, j.row.Suspected = nil, slices.Concat(j.row.Risks, j.row.Suspected)
+	for i, risk := range j.row.Suspected {
+		j.row.Suspected[i] = Risk{Situation: j.Name, Damage: risk.Damage, Note: "The missing settings can explain this: " + risk.Note}
 	}
 }
 
