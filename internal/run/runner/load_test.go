@@ -1,6 +1,7 @@
 package runner_test
 
 import (
+	"errors"
 	"testing"
 	"time"
 )
@@ -17,9 +18,12 @@ func TestRealRunRecordsTheLoad(t *testing.T) {
 	}
 }
 
-func TestAFailedStartRecordsTheLoad(t *testing.T) {
+func TestASlowStartRecordsTheLoad(t *testing.T) {
 	t.Parallel()
 	if res, _, err := inVirtualTime(t, &memory{mute: true}, nil); err == nil || res.Load == nil {
-		t.Errorf("got the load %+v, and the error %v", res.Load, err)
+		t.Errorf("slow nodes: got the load %+v, and the error %v", res.Load, err)
+	}
+	if res, _, _ := inVirtualTime(t, &memory{upErr: errors.New("no engine")}, nil); res.Load != nil {
+		t.Errorf("no load explains a missing engine, but got %+v", res.Load)
 	}
 }

@@ -71,8 +71,10 @@ func (r *run) startCluster(ctx context.Context) error {
 	defer r.fixSettings()
 	endLoad := r.test.measureLoad(true)
 	err := r.startNodes(ctx)
-	if load := endLoad(); err != nil { // the load may explain the error
-		r.first().observed.load = load
+	if load := endLoad(); err != nil && (r.start.Reached() || errors.Is(err, context.DeadlineExceeded)) {
+		r.first().observed.load = load // it can explain slow nodes or a slow engine, but no missing image
+	}
+	if err != nil {
 		return err
 	}
 	r.yieldToExperiments()

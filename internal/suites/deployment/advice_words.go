@@ -56,11 +56,9 @@ func (a *adviser) adviceFor(t *trial) string {
 	steps, evidence := a.stepsFor(t)
 	sentences := []string{about.Backup, steps, describe(written, about), effect + evidence}
 	for _, line := range t.Lines {
-		if price := about.Prices[about.Key(line)]; price != "" {
-			sentences = append(sentences, price)
-		}
+		sentences = append(sentences, about.Prices[about.Key(line)])
 	}
-	return strings.Join(sentences, " ")
+	return strings.Join(slices.DeleteFunc(sentences, func(s string) bool { return s == "" }), " ")
 }
 
 // stepsFor says how to make an edit on running servers, and how that was tested. Without such a test, it says why it gives no
@@ -81,7 +79,7 @@ func (a *adviser) stepsFor(t *trial) (steps, evidence string) {
 		steps = "Change one node at a time, the leader last: edit its files, restart it, and wait until it has caught up."
 	}
 	if a.system.Startup.Compose != nil {
-		steps = "A changed Compose file replaces the containers, so the data must be on named volumes. " + steps
+		steps = "A changed Compose file replaces the containers, so the data must be on a named volume or in a mounted folder. " + steps
 	}
 	return steps, fmt.Sprintf(" Faultline followed these steps on running servers, and restarted them: all %d keys were left.", rehearsalKeys)
 }

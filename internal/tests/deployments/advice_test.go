@@ -185,9 +185,9 @@ func etcdTool(name string) clients.Image {
 func TestIntegrationTheSnapshotsOfEtcdOutliveItsPods(t *testing.T) {
 	s := newSite(t)
 	server := s.imageOf(etcd.System().Startup.Images[0])
-	volume := s.network.Name
+	engine, volume := dockertest.Need(t), s.network.Name
 	t.Cleanup(func() {
-		_, err := dockertest.Need(t).VolumeRemove(context.WithoutCancel(t.Context()), volume, client.VolumeRemoveOptions{})
+		_, err := engine.VolumeRemove(context.WithoutCancel(t.Context()), volume, client.VolumeRemoveOptions{})
 		must(t, err)
 	})
 	backups := tc.WithMounts(tc.VolumeMount(volume, "/backups"))
