@@ -35,6 +35,9 @@ func TestIntegrationCommandsInDocs(t *testing.T) {
 			if page != "README.md" {
 				scope.Nightly(t)
 			}
+			if page == "docs/own-deployment.md" {
+				writeOperatorsFiles(t, root)
+			}
 			dir := root
 			for _, d := range commandsIn(t, page) {
 				if folder, ok := strings.CutPrefix(d.command, "cd "); ok {
@@ -52,6 +55,24 @@ func TestIntegrationCommandsInDocs(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// writeOperatorsFiles writes the files that the guide to deployments expects its reader to have.
+func writeOperatorsFiles(t *testing.T, dir string) {
+	t.Helper()
+	for name, text := range map[string]string{
+		"redis.conf":    "appendonly yes\n",
+		"sentinel.conf": "sentinel monitor main 198.51.100.1 6379 2\n",
+		"zoo.cfg":       "dataDir=/data\nclientPort=2181\n",
+		"java.env":      "export JVMFLAGS=-Xmx128m\n",
+		"etcd.service":  "[Service]\nEnvironmentFile=/etc/etcd.env\nExecStart=/usr/bin/etcd\n",
+		"etcd.env":      "ETCD_NAME=a\n",
+		"compose.yaml":  "services: {db: {image: redis}}\n",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 

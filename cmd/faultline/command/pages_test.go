@@ -35,7 +35,7 @@ func tableRow(cells ...string) string {
 	for i, cell := range cells {
 		cells[i] = escape.Replace(cell)
 	}
-	return "|" + strings.Join(cells, " |") + "|\n"
+	return "| " + strings.Join(cells, " | ") + " |\n"
 }
 
 // markdownTable returns a table in Markdown, or "" if it has no rows.

@@ -29,7 +29,7 @@ func TestCatalogue(t *testing.T) {
 	t.Setenv("DOCKER_HOST", "unix:///nowhere/docker.sock") // the capabilities of an engine can differ
 	lab := all.Lab()
 	var page strings.Builder
-	row := func(cells ...string) { fmt.Fprintf(&page, "|%s|\n", strings.Join(cells, " |")) }
+	row := func(cells ...string) { fmt.Fprintf(&page, "| %s |\n", strings.Join(cells, " | ")) }
 	table := func(title string, columns ...string) {
 		fmt.Fprintf(&page, "\n## %s\n\n", title)
 		row(columns...)
