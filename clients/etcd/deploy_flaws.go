@@ -39,7 +39,7 @@ func (d *deployment) noteFlaws(about *conffile.Deployment) {
 	isKubernetes := p.Pod != nil && p.Pod.Namespace == "kube-system" // its API server compacts every five minutes
 	if retention := p.Settings.Value("auto-compaction-retention"); !isKubernetes && (retention == "" || retention == "0") {
 		about.Remarks = map[string]string{conffile.Full: "Nothing in your files compacts the history, so each write brings the quota " +
-			"closer. Unless an application compacts it, set auto-compaction-retention."}
+			"closer. Unless an application compacts it, the members need auto-compaction-retention, which erases old revisions (see " + flagsPage + ")."}
 	}
 }
 

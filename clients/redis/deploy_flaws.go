@@ -168,6 +168,7 @@ func (d *deployment) flawsOfReplicas(all *flaws) {
 		case !replicates && n.Number != d.first+1:
 			*all = append(*all, conffile.Flaw{
 				Name: "no-replicaof", Harms: stopsFailover(), Text: n.server.Node() + " has no replicaof, so it is a second primary.",
+				Remedy: "All servers but one need that line." + joinErases(),
 			})
 		case replicates && (d.machines().Owner(word(l, 0)) == n.Machine || deployed.IsLoopback(word(l, 0))) && !d.areOne():
 			all.add("own-replica", conffile.Lines{l}, "With %s, %s is a replica of itself.", n.server.Node())

@@ -43,8 +43,7 @@ func (d *deployment) noteFlaws(about *conffile.Deployment) {
 	}
 	about.Flaws = slices.Concat(about.Flaws, deployed.TooFewVoters(len(d.voters()), "servers", lines, membersPage),
 		d.flawsOfLists(), d.flawsOfIDs(), d.flawsOfGroups(), d.flawsOfFolders(), d.flawsOfTimers())
-	first := d.servers[0]
-	if first.Settings.Number("autopurge.purgeInterval", 0) <= 0 {
+	if first := d.servers[0]; first.Settings.Number("autopurge.purgeInterval", 0) <= 0 {
 		why := "autopurge.purgeInterval is not set"
 		if l, isSet := first.Settings.Last("autopurge.purgeInterval"); isSet {
 			why = l.String() + " turns purging off"

@@ -140,7 +140,7 @@ func TestIntegrationStandaloneZooKeepersJoinWithTheKeptData(t *testing.T) {
 	}
 
 	for _, h := range hosts {
-		h.stopServer("TERM")
+		h.stopServer()
 	}
 	for _, h := range hosts[1:] {
 		h.sh("rm /data/version-2/* /data/log/version-2/*")

@@ -165,8 +165,8 @@ func (h host) startZooKeeper(id int, lines string) {
 }
 
 // stopServer ends the server, and waits until its process is gone. The container's shell may leave it a zombie.
-func (h host) stopServer(signal string) {
-	h.sh("kill -" + signal + " $(cat /tmp/pid)")
+func (h host) stopServer() {
+	h.sh("kill $(cat /tmp/pid)")
 	eventually(h.t, func(context.Context) error {
 		if state := h.sh("cat /proc/$(cat /tmp/pid)/stat 2>/dev/null || true"); state != "" && !strings.Contains(state, ") Z ") {
 			return fmt.Errorf("the server still runs: %s", state)
