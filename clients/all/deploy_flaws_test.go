@@ -1,6 +1,7 @@
 package all_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/conffile"
 	"github.com/faultline-dev/faultline/clients/redis"
+	"github.com/faultline-dev/faultline/internal/base/secrets"
 )
 
 // A mistake replaces a text in healthy files, and so gives them a flaw.
@@ -155,5 +157,33 @@ func TestStandaloneZooKeepersGetTheStepsThatKeepOneOfThem(t *testing.T) {
 	flaws := flawsIn(t, "zookeeper", []string{"zoo.cfg\ndataDir=/srv", "n1=myid\n1", "n2=myid\n2", "n3=myid\n3"})
 	if len(flaws) != 1 || !strings.HasPrefix(flaws[0].Remedy, "ZooKeeper cannot merge the data of standalone servers") {
 		t.Errorf("got %+v", flaws)
+	}
+}
+
+func TestOnlyRetiredSentinelsAreNamed(t *testing.T) {
+	r := conffile.Request{Secrets: &secrets.Set{}, Nodes: 3}
+	var known strings.Builder
+	known.WriteString("sentinel known-replica main 192.0.2.2 6379\n")
+	for host := 2; host <= 6; host++ {
+		fmt.Fprintf(&known, "sentinel known-sentinel main 192.0.2.%d 26379 id%[1]d\n", host)
+	}
+	r.Files = []conffile.File{{Path: "redis.conf", Name: "redis.conf", Text: "hz 10"}}
+	for node, lines := range []string{known.String(), "", ""} {
+		text := watching + lines + fmt.Sprint("sentinel announce-ip 192.0.2.", node+1)
+		r.Files = append(r.Files, conffile.File{Path: "s.conf", Name: "s.conf", Node: node + 1, Text: text})
+	}
+	s, err := redis.System().Config.Deploy(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	flaws := s.Config.Deployment.Flaws
+	i := slices.IndexFunc(flaws, func(f conffile.Flaw) bool { return f.Name == "old-sentinels" })
+	if i < 0 || !strings.Contains(flaws[i].Remedy, "at least 30 s") {
+		t.Fatalf("got %+v", flaws)
+	}
+	for host := 2; host <= 6; host++ {
+		if isRetired := host > 3; strings.Contains(flaws[i].Text, fmt.Sprint("192.0.2.", host)) != isRetired {
+			t.Errorf("the host %d: got %q", host, flaws[i].Text)
+		}
 	}
 }
