@@ -19,7 +19,7 @@ func failoverGapOption() options.Option {
 	return options.Option{
 		Name: "failover-gap", Kind: options.Duration, Advanced: true, Default: "0s", Min: "0s", Max: "10m",
 		Doc: "time before the fault admin:failover promotes the same node of a Cluster again; " +
-			"after four node timeouts, its last election has expired",
+			"a node forgets its last election only after four node timeouts",
 		Fixed: "a hunt must also try fail-overs that follow each other closely",
 	}
 }

@@ -20,7 +20,7 @@ import (
 func renewOption() options.Option {
 	return options.Option{
 		Name: "renew-keys", Kind: options.Bool, Advanced: true, Default: "false", Only: []string{"cache"}, Since: "6.0",
-		Doc: "whether most sets use two commands: they change the time to live of an existing key, as PEXPIRE does, " +
+		Doc: "whether most cache writes use two commands: they change the time to live of an existing key, as PEXPIRE does, " +
 			"or the value of a key with a time to live, as INCRBY does",
 		Fixed: "the workload api sends these commands",
 	}

@@ -36,7 +36,7 @@ func strayOption() options.Option {
 	return options.Option{
 		Name: "stray-requests", Kind: options.Bool, Advanced: true, Default: "false",
 		Doc: "whether clients send some requests to a replica, as after a change of the primary; " +
-			"with reads=replica it must refuse writes, and in a Cluster it must redirect reads too, and an EXEC that comes after its slot has moved",
+			"with reads=replica, the replica must refuse writes; a Cluster must also redirect reads, and transactions whose slot has moved",
 		Fixed: "a refused request tests nothing else",
 	}
 }

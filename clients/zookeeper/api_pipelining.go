@@ -21,7 +21,7 @@ import (
 func pipeliningOption() options.Option {
 	return options.Option{
 		Name: "compare-pipelining", Kind: options.Bool, Advanced: true, Default: "false", Only: []string{"api"}, Hunt: []string{"true"},
-		Doc: "send each sequence both at once and one request after another, and demand the same replies",
+		Doc: "send the same requests once pipelined and once one at a time, and demand the same replies",
 	}
 }
 

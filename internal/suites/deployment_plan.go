@@ -124,7 +124,7 @@ func (s Suite) WritePlan(w io.Writer) error {
 		} else if slices.ContainsFunc(s.Cases, func(c Case) bool { return c.Name == situation.Name }) {
 			line := "  " + situation.Name
 			if open := subject.Open(situation.Name); len(open) > 0 {
-				line += " (cannot pass: " + plain.Clean(strings.Join(open.Kinds(), ", ")) + ")"
+				line += " (cannot pass without --accept " + plain.Clean(strings.Join(open.Kinds(), ",")) + ")"
 			}
 			fmt.Fprintln(&b, line)
 		}

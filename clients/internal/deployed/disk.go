@@ -118,7 +118,7 @@ func NoteVolatile(d *conffile.Deployment, servers []*Program) {
 	remedy := "The data need a durable folder, and a server that starts on a new folder has none of them."
 	if d.EndsWithPod {
 		remedy = "The data need a persistent volume. Stopping a pod deletes them, and so does a change of its manifest."
-		d.Differences.Add(conffile.Difference{Kind: conffile.Volume, Text: "A new pod starts without its data, but the test's restarts keep them."})
+		d.Differences.Add(conffile.Difference{Kind: conffile.Volume, Text: "A replaced pod loses its data, but in the test a restarted node keeps its data."})
 	}
 	for _, p := range servers {
 		if p.volatile == "" {

@@ -43,12 +43,12 @@ func (s Start) holdsData(name string) bool { return s.dataSeem != noData && s.ou
 func (in *Input) noteRestarts(first []Start, again func(appearance) ([]Start, error)) {
 	for _, data := range []appearance{asFile, asFolder} {
 		later, err := again(data)
-		text := "the start script gives the server another command or other files"
+		text := "gives the server another command or other files"
 		if err != nil {
-			text = "the start script fails, or needs a further program,"
+			text = "fails, or calls a program that faultline does not run"
 		}
 		if err != nil || !slices.EqualFunc(first, later, startsAlike) {
-			in.differs(conffile.Restart, first[0].At, text+" once there are data, but the test restarts the server as at its first start.", "")
+			in.differs(conffile.Restart, first[0].At, "once data exist, the start script "+text+". The test only repeats the first start.", "")
 			return
 		}
 		for i, s := range first {

@@ -43,7 +43,7 @@ func (v *view) addOne(f *pflag.FlagSet) {
 	f.BoolVar(&v.verbose, "verbose", false, verboseDoc)
 }
 
-const verboseDoc = "print the full text, with the witnesses, faults, checks and models"
+const verboseDoc = "print the full text, with the operations that prove each anomaly, and all faults, checks and models"
 
 // textOptions returns the options for the text of a result on standard output.
 func (env *Env) textOptions(verbose bool) reports.TextOptions {

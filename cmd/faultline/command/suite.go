@@ -66,7 +66,7 @@ The suites models, locks and caches compare systems. 'faultline init --ci' sets 
 
 With --config or --compose, the suite tests your deployment of redis, valkey, zookeeper or etcd
 instead. Its table says what is lost if the leader fails, after a power cut, and in other
-situations. Experiments then find the line that prevents it. --max-outage and
+situations. Experiments then find the setting that prevents a loss. --max-outage and
 --max-loss say what you allow in every situation, and --known accepts single risks.
 
 --opt changes an option in each case that has it, unless the case is about that option.
@@ -128,7 +128,7 @@ func newSuiteCmd(env *Env) *cobra.Command {
 	c.Flags().StringVar(&f.examining.Against, "against", "", againstDoc)
 	f.deployment.add(c.Flags())
 	c.Flags().IntVar(&f.parallel, "parallel", 1, "number of tests to run at the same time; "+
-		"replaces the choice of the suite's file, such as that of redis to run as many as the processors allow")
+		"overrides 'parallel' in the suite's file")
 	return c
 }
 

@@ -31,10 +31,10 @@ const maxLossMax = 4 * time.Minute
 func (d *deploymentFlags) add(flags *pflag.FlagSet) {
 	addConfigFlag(flags, &d.config)
 	flags.StringVar(&d.compose, "compose", "", "test the servers in this Compose file")
-	flags.StringVar(&d.tolerance.Known, "known", "", "file of the risks that you accept in your deployment; each such suite writes one")
+	flags.StringVar(&d.tolerance.Known, "known", "", "file of the risks that you accept in your deployment; copy them from known-risks.yaml")
 	flags.DurationVar(&d.tolerance.MaxOutage, "max-outage", deployment.UsualOutage, "longest time in which your deployment may take no write")
 	flags.DurationVar(&d.tolerance.MaxLoss, "max-loss", 0,
-		"seconds of writes that a fault may lose if your deployment's settings explain that, for example 2s (default: none)")
+		"accept the loss of this many seconds of writes, for example 2s, if your settings are its cause (default: none)")
 	flags.StringSliceVar(&d.tolerance.Accept, "accept", nil, "kinds of differences from your deployment that you accept, as its warnings name them")
 	flags.IntVar(&d.nodes, "nodes", 0, "number of nodes for --config (default: as many as the files suggest)")
 }

@@ -103,7 +103,7 @@ func (t *teller) faultClauses(c course.Course) (clauses []string) {
 	}
 	slices.SortStableFunc(faults, func(a, b Fact) int { return lists.TrueFirst(a.restarts(), b.restarts()) })
 	for _, f := range faults {
-		clauses = append(clauses, fmt.Sprintf("it shows during or after the fault at %s (%s: %s)", Clock(f.At), names(f.Lanes), f.Label))
+		clauses = append(clauses, fmt.Sprintf("the anomaly occurs during or after the fault at %s (%s: %s)", Clock(f.At), names(f.Lanes), f.Label))
 	}
 	return clauses
 }
