@@ -49,7 +49,10 @@ func TestAllOutputsAgree(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		word, _, _ := strings.Cut(strings.Replace(text.String(), "KNOWN", "VALID", 1), " ")
+		word, _, _ := strings.Cut(text.String(), " ")
+		if word == "KNOWN" { // it has only accepted findings
+			word = "VALID"
+		}
 		inJUnit := checker.Valid
 		if strings.Contains(xml.String(), "<failure") {
 			inJUnit = checker.Invalid
