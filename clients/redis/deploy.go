@@ -153,6 +153,7 @@ func fitToContainer(p *deployed.Program) {
 	if port := setting(p.Settings, "tls-port"); port != "" && setting(p.Settings, "port") == "0" || isOn(p.Settings, "tls-replication") {
 		p.Set(conffile.TLS, "port", cmp.Or(port, strconv.Itoa(portOf(p))))
 	}
+	replaceBusTLS(p)
 	p.RemoveKeys(conffile.TLS, `tls-.*|cluster-announce-tls-port`)
 	p.RemoveKeys(conffile.Extensions, `loadmodule|sentinel .*-script`)
 	p.RemoveKeys(conffile.Container, `.*[-_]cpulist|locale-collate|unixsocketgroup`)
@@ -309,7 +310,7 @@ func (d *deployment) pod(l cluster.Launch) (cluster.Pod, error) {
 			d.admit(p, true)
 		}
 		args := []string{p.Main}
-		for _, flag := range p.In(conffile.Arguments) {
+		for _, flag := range slices.DeleteFunc(p.In(conffile.Arguments), isOwnBusFlag) {
 			args = append(args, wordsOf("--"+flag.Text)...)
 		}
 		if isSentinel(p) {
@@ -320,7 +321,7 @@ func (d *deployment) pod(l cluster.Launch) (cluster.Pod, error) {
 			empty = append(empty, path.Dir(inFolder(p, word(file, 0))))
 		}
 		c := p.Container(name, []deployed.Folder{d.folders[own]}, empty...)
-		c.Image, c.Entrypoint, c.Args = image().Ref(l.Version), []string{"redis-server"}, args
+		c.Image, c.Entrypoint, c.Args = image().Ref(l.Version), entrypointOf(p), args
 		pod.Containers = append(pod.Containers, c)
 	}
 	return pod, nil

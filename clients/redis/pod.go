@@ -38,6 +38,10 @@ func podOf(l cluster.Launch, ofServer, ofSentinel []string) (cluster.Pod, error)
 	if o["modules"] == "true" {
 		loadModules(&p.Containers[0])
 	}
+	if opensBus(o) {
+		script := &p.Containers[0].Entrypoint[2]
+		*script = openBus + *script
+	}
 	if o.String("mode") == sentinel {
 		p.Containers = append(p.Containers, server("sentinel", "--sentinel", ofSentinel))
 	}
@@ -132,6 +136,9 @@ func changes(o options.Values, _ int) []clients.Setting {
 		"cluster-preferred-endpoint-type": changed.Address, "protected-mode": "yes", "save": "3600 1 300 100 60 10000", "appendonly": "no", "appendfsync": "everysec",
 		"repl-diskless-sync-delay": "5", "repl-ping-replica-period": "10", "repl-timeout": "60", "cluster-enabled": "no", "cluster-node-timeout": "15000",
 	}).In(" ", serverConf(l, o)...)
+	if opensBus(o) {
+		all = append(all, clients.Setting{Name: busProtection, Value: "no, if the server has this setting", Default: "yes since Redis 8.12"})
+	}
 	if o.String("mode") != sentinel {
 		return all
 	}
