@@ -78,7 +78,11 @@ func TestWhichReleasesHaveABug(t *testing.T) {
 		"valkey redis/redis#14963": {"9.1.0": unfixed},
 		"valkey redis/redis#14224": {"8.0.1": unaffected},
 
-		"redis redis/redis#6744":  {"7.0.15": unaffected, "7.2.0": unfixed},
+		"redis redis-xadd-approximate-trim":    {"8.8.0": "8.12.0", "8.12.0": unaffected},
+		"redis redis-hpersist-at-late-replica": {"8.8.0": "8.12.0", "8.12.0": unaffected},
+
+		"valkey redis/redis#6744": {"9.1.0": unfixed},
+		"redis redis/redis#6744":  {"7.0.15": unaffected, "7.2.0": "8.12.0", "8.12.0": unaffected},
 		"redis redis/redis#15599": {"8.8.0": "8.12.0", "8.12.0": unaffected},
 		"etcd etcd-io/etcd#14899": {"3.4.22": "3.4.23", "3.4.23": unaffected, "3.5.6": "3.5.7"},
 

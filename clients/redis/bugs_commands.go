@@ -26,7 +26,7 @@ func differences(command string, aspects ...string) []string {
 func streamBugs() []clients.Risk {
 	approximateTrim := func(strategy string) clients.Risk {
 		return clients.Risk{
-			Reference: "redis-xadd-approximate-trim", Affected: []release.Range{{First: "8.2.0"}},
+			Reference: "redis-xadd-approximate-trim", Affected: []release.Range{{First: "8.2.0", Fixed: "8.12.0"}},
 			URL:       citation.Finding("redis-and-valkey-some-commands-leave-the-replicas-different"),
 			Anomalies: unpropagated(), Forms: differences("XADD", "entries"), Command: strategy,
 			Text: "If XADD trims with ~ and with DELREF or ACKED, the replicas can keep the trimmed entries.",
@@ -34,7 +34,7 @@ func streamBugs() []clients.Risk {
 	}
 	return []clients.Risk{
 		{
-			Reference: "redis/redis#6744", Affected: []release.Range{{First: "7.2.0"}}, // 5.0.8 had fixed it
+			Reference: "redis/redis#6744", Affected: []release.Range{{First: "7.2.0", Fixed: "8.12.0"}}, // 5.0.8 had fixed it
 			Anomalies: unpropagated(),
 			Forms:     slices.Concat(differences("XCLAIM", "consumer"), differences("XAUTOCLAIM", "consumer")),
 			Text: "If XCLAIM or XAUTOCLAIM claims nothing, " +
@@ -103,7 +103,7 @@ func commandBugs() []clients.Risk {
 			Text: "HINCRBYFLOAT removes the expiry of its field at the replicas (redis/redis#14224).",
 		},
 		{
-			Reference: "redis-hpersist-at-late-replica", Affected: []release.Range{{First: "7.4.0"}},
+			Reference: "redis-hpersist-at-late-replica", Affected: []release.Range{{First: "7.4.0", Fixed: "8.12.0"}},
 			URL:       citation.Finding("redis-and-valkey-some-commands-leave-the-replicas-different"),
 			Anomalies: unpropagated(), Forms: differences("HPERSIST", "type", "field"),
 			Text: "A replica that lags removes a field whose expiry has passed, " +
