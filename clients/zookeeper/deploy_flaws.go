@@ -3,6 +3,7 @@ package zookeeper
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/faultline-dev/faultline/clients/conffile"
@@ -43,7 +44,9 @@ func (d *deployment) noteFlaws(about *conffile.Deployment) {
 	}
 	about.Flaws = slices.Concat(about.Flaws, deployed.TooFewVoters(len(d.voters()), "servers", lines, membersPage),
 		d.flawsOfLists(), d.flawsOfIDs(), d.flawsOfGroups(), d.flawsOfFolders(), d.flawsOfTimers())
-	if first := d.servers[0]; first.Settings.Number("autopurge.purgeInterval", 0) <= 0 {
+	first := d.servers[0]
+	interval := strings.TrimRight(first.Settings.Value("autopurge.purgeInterval"), "mshdMSHD") // since 3.10, it can have a unit, as in 30m
+	if n, err := strconv.Atoi(interval); err != nil || n <= 0 {
 		why := "autopurge.purgeInterval is not set"
 		if l, isSet := first.Settings.Last("autopurge.purgeInterval"); isSet {
 			why = l.String() + " turns purging off"
