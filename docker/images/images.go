@@ -166,6 +166,9 @@ func (b Builder) Ensure(ctx context.Context, ref string) (string, error) {
 		build = j.buildRelease
 	}
 	if err := build(ctx); err != nil {
+		if r.Official != nil && !errors.Is(err, context.Canceled) {
+			err = fmt.Errorf("%w\nTo use the official image instead, run with --image %s", err, r.Official(version))
+		}
 		return "", fmt.Errorf("images: cannot build %s: %w", strings.TrimPrefix(ref, prefix), err)
 	}
 	if r.Name == "faultline" {

@@ -2,10 +2,15 @@ package images
 
 import (
 	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/moby/moby/client"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/clients/postgres"
@@ -61,6 +66,34 @@ echo '{"result": {"pkgs": [{"version": "7.0.10"}, {"version": "5.0.3"}, {"versio
 		err = (&job{recipe: r, version: version, cache: dir, dir: dir, root: dir}).conda(t.Context())
 		if err == nil || errors.Is(err, ErrVersion) != (version == "7.0.1") || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "--image redis:"+version) {
 			t.Errorf("%s: got %v, want %q", version, err, want)
+		}
+	}
+}
+
+func TestAFailedBuildAdvisesTheOfficialImage(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case strings.HasSuffix(r.URL.Path, "/build"):
+			http.Error(w, "building is forbidden", http.StatusForbidden)
+		case strings.Contains(r.URL.Path, "/images/faultline/"):
+			http.NotFound(w, r)
+		default:
+			fmt.Fprint(w, `{"Arch": "other"}`) // so the engine builds, not this machine
+		}
+	}))
+	defer engine.Close()
+	c, err := client.New(client.WithHost("tcp://"+engine.Listener.Addr().String()), client.WithAPIVersion("1.41"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = c.Close() }()
+	b := releases()
+	b.Engine, b.Cache = c, t.TempDir()
+	for version, want := range map[string]string{"3.10.0": "3.10", "3.9.6": "3.9", "3.5.10": "3.5.8"} {
+		_, err := b.Ensure(t.Context(), prefix+"zookeeper:"+version)
+		if text := fmt.Sprint(err); !strings.Contains(text, "forbidden") || !strings.HasSuffix(text, "--image zookeeper:"+want) {
+			t.Errorf("%s: got %v", version, err)
 		}
 	}
 }
