@@ -13,14 +13,31 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/faultline-dev/faultline/docker/containers"
+	"github.com/faultline-dev/faultline/internal/base/badinput"
 )
 
 // socketEnv is an environment variable with the path of the engine's socket on the engine's machine.
 const socketEnv = "TESTCONTAINERS_DOCKER_SOCKET_OVERRIDE"
 
+// janitorEnv is an environment variable that turns the janitor off, for engines that give no container their socket.
+const janitorEnv = "FAULTLINE_JANITOR"
+
 // startJanitor starts the janitor, a container that removes everything if this process dies. The
 // janitor notices this because its standard input ends.
 func (c *Cluster) startJanitor(ctx context.Context) error {
+	switch value := os.Getenv(janitorEnv); value {
+	case "", "on":
+	case "off":
+		// The container never starts. It exists because fillSupervisor copies faultline's binary from it.
+		o := c.own(c.name(roleJanitor), roleJanitor, "", "janitor")
+		o.HostConfig.NetworkMode = "none"
+		if _, err := c.engine.ContainerCreate(ctx, o); err != nil {
+			return fmt.Errorf("docker: cannot create a container: %w", err)
+		}
+		return nil
+	default:
+		return badinput.Errorf("%s=%.40q: expected on or off", janitorEnv, value)
+	}
 	paths := c.socketPaths(ctx)
 	var id string
 	var errs []error
@@ -32,8 +49,8 @@ func (c *Cluster) startJanitor(ctx context.Context) error {
 		errs = append(errs, fmt.Errorf("with the socket %s: %w", path, err), c.removeLeftover(ctx, c.name(roleJanitor)))
 	}
 	if id == "" {
-		return fmt.Errorf("docker: cannot start the cleanup container; if the engine's socket has another path on its own machine, set %s to it:\n%w",
-			socketEnv, errors.Join(errs...))
+		return fmt.Errorf("docker: cannot start the cleanup container; if the engine's socket has another path on its own machine, set %s to it. "+
+			"If the engine gives no container its socket, set %s=off:\n%w", socketEnv, janitorEnv, errors.Join(errs...))
 	}
 	j, err := containers.Attach(ctx, c.engine, id, false)
 	if err == nil {

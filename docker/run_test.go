@@ -153,3 +153,19 @@ func TestSocketIsThatOfTheEnginesMachine(t *testing.T) {
 		}
 	}
 }
+
+func TestWithoutTheJanitorNoContainerGetsTheSocket(t *testing.T) {
+	var e recorder
+	c := e.cluster(t, "unix://"+defaultSocket, false)
+	t.Setenv(janitorEnv, "off")
+	if err := c.startJanitor(t.Context()); err != nil || len(e.created) != 1 {
+		t.Fatalf("%d containers, %v", len(e.created), err)
+	}
+	if created := e.created[0]; len(created.HostConfig.Mounts) > 0 || created.Labels[LabelRun] != "run" {
+		t.Errorf("the container has the mounts %v and the labels %v", created.HostConfig.Mounts, created.Labels)
+	}
+	t.Setenv(janitorEnv, "of")
+	if err := c.startJanitor(t.Context()); err == nil || !strings.Contains(err.Error(), "expected on or off") {
+		t.Errorf("a wrong value gives %v", err)
+	}
+}
