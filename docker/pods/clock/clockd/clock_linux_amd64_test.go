@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -246,5 +247,21 @@ func TestForeignVDSO(t *testing.T) {
 	foreign.image = foreign.image[1:]
 	if _, err := foreign.jumps(0); err == nil {
 		t.Error("a vDSO of another size was accepted")
+	}
+}
+
+func TestAHostThatForbidsTracingGivesAnError(t *testing.T) {
+	const hidden = -1 // like a process that may not be traced, it has no readable memory map
+	findUnlessHidden := func(pid int) (*process, error) {
+		if pid == hidden {
+			return nil, unix.EACCES
+		}
+		return find(pid)
+	}
+	if _, err := readClocks([]int{hidden}, findUnlessHidden); !errors.Is(err, unix.EACCES) {
+		t.Errorf("no process can be read, but the error is %v", err)
+	}
+	if all, err := readClocks([]int{hidden, os.Getpid()}, findUnlessHidden); err != nil || len(all) != 1 {
+		t.Errorf("one process can be read, but got %v, %v", all, err)
 	}
 }

@@ -169,7 +169,14 @@ func (h *changer) read() ([]clock.Reading, error) {
 	if err != nil {
 		return nil, err
 	}
+	return readClocks(pids, find)
+}
+
+// readClocks skips a process that it may not inspect, such as the engine's own during a health check.
+// If it may inspect none, it returns an error.
+func readClocks(pids []int, find func(pid int) (*process, error)) ([]clock.Reading, error) {
 	var out []clock.Reading
+	var denied error
 	for _, pid := range pids {
 		p, err := find(pid)
 		var ahead int64
@@ -181,7 +188,12 @@ func (h *changer) read() ([]clock.Reading, error) {
 			out = append(out, clock.Reading{PID: pid, Ahead: ahead})
 		case alive(pid):
 			return nil, err
+		case errors.Is(err, os.ErrPermission):
+			denied = err
 		}
+	}
+	if len(out) == 0 && denied != nil {
+		return nil, fmt.Errorf("clock: the host forbids tracing the container's processes, as AppArmor can: %w", denied)
 	}
 	return out, nil
 }
