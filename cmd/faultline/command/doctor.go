@@ -81,7 +81,7 @@ do not come up.`,
 				return err
 			}
 			if d.Missing[onDocker] == "" && slices.Contains(namesOf(env.systemEntries()), trialStore) {
-				tryFaults(d.Faults, func(faults []string) map[string]string {
+				tryFaults(d, func(faults []string) map[string]string {
 					if env.Terminal && !asJSON {
 						hang(env.Stderr, "trying   ", phrase.List(faults), env.width())
 					}
@@ -90,6 +90,9 @@ do not come up.`,
 			}
 			if err := cmd.Context().Err(); err != nil {
 				return err
+			}
+			for _, a := range d.Faults {
+				a.Hint()
 			}
 			if asJSON {
 				return printJSON(env.Stdout, d)
@@ -246,7 +249,7 @@ func (d diagnosis) printKernel(p *printer) {
 	if len(lack) > 0 {
 		p.line("kernel   cannot %s", strings.Join(lack, ", "))
 	}
-	if why, asked := d.Kernel[agent.FeatureNetem]; asked {
+	if why, asked := d.Kernel[agent.FeatureNetem]; asked && d.Kernel[agent.FeatureQueue] == "" {
 		by := "the kernel (netem), and corrupted by faultline's agents"
 		if why != "" {
 			by = "faultline's agents, not by the kernel (" + why + ")"

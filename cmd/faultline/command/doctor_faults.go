@@ -14,6 +14,7 @@ import (
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/cmd/faultline/internal/doctor"
 	"github.com/faultline-dev/faultline/docker"
+	"github.com/faultline-dev/faultline/docker/pods/agent"
 	"github.com/faultline-dev/faultline/reports/rundir"
 )
 
@@ -48,10 +49,10 @@ func triedAs(fault string) string {
 // A trial injects faults in one run. It returns, for each fault that has not worked, the reason.
 type trial func(faults []string) map[string]string
 
-// tryFaults injects the faults that seem possible in Docker, and notes in all those that do not work.
-func tryFaults(all []doctor.Ability, try trial) {
+// tryFaults injects the faults that seem possible in Docker, and notes in d those that do not work.
+func tryFaults(d doctor.Diagnosis, try trial) {
 	seemsPossible := map[string]bool{}
-	for _, a := range all {
+	for _, a := range d.Faults {
 		seemsPossible[a.Fault] = a.Environments[onDocker] == ""
 	}
 	reasons := map[string]string{}
@@ -67,9 +68,19 @@ func tryFaults(all []doctor.Ability, try trial) {
 			reasons[fault] = why
 		}
 	}
-	for _, a := range all {
+	for _, a := range d.Faults {
 		if why := reasons[triedAs(a.Fault)]; why != "" && seemsPossible[a.Fault] {
 			a.Environments[onDocker] = "a trial has failed: " + why
+		}
+	}
+	// A kernel can have a feature that the host's security rules forbid to use. The trial decides.
+	features := map[string]string{
+		"partition": agent.FeatureCut, "loss": agent.FeatureLoss, "delay": agent.FeatureQueue,
+		"duplicate": agent.FeatureCopy, "corrupt": agent.FeatureCopy, "clock": "clock", "disk": "fuse",
+	}
+	for fault, feature := range features {
+		if _, isListed := d.Kernel[feature]; isListed && reasons[fault] != "" {
+			d.Kernel[feature] = "a trial has failed"
 		}
 	}
 }

@@ -38,7 +38,7 @@ func TestDoctorBlamesOnlyTheFaultsThatFailAlone(t *testing.T) {
 	for _, f := range Default().Faults {
 		all = append(all, doctor.Ability{Fault: f.Name, Environments: map[string]string{onDocker: ""}})
 	}
-	tryFaults(all, func(faults []string) map[string]string {
+	tryFaults(doctor.Diagnosis{Faults: all}, func(faults []string) map[string]string {
 		if slices.Contains(faults, "clock") || slices.Contains(faults, "disk") {
 			return trialFailures(faults, nil, errors.New("the engine refuses the container"))
 		}
@@ -52,5 +52,32 @@ func TestDoctorBlamesOnlyTheFaultsThatFailAlone(t *testing.T) {
 	}
 	if want := []string{"rate", "clock", "disk", "call"}; !slices.Equal(lacking, want) {
 		t.Errorf("doctor rules out %v, expected %v", lacking, want)
+	}
+}
+
+func TestDoctorDoesNotClaimWhatATrialHasRefuted(t *testing.T) {
+	d := doctor.Diagnosis{Faults: []doctor.Ability{
+		{Fault: "clock", Environments: map[string]string{onDocker: "", onLocal: "needs containers"}},
+		{Fault: "disk", Environments: map[string]string{onDocker: ""}},
+	}}
+	d.Kernel = map[string]string{"clock": "", "fuse": ""}
+	tryFaults(d, func(faults []string) map[string]string {
+		if slices.Contains(faults, "clock") {
+			return trialFailures(faults, nil, errors.New("permission denied"))
+		}
+		return nil
+	})
+	d.Faults[0].Hint()
+	var out strings.Builder
+	if err := newDiagnosis(d, Default().Faults).print(&out, false, 0); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"can make disks fail\n", "cannot change clocks", "a trial has failed: permission denied"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("want %q in:\n%s", want, &out)
+		}
+	}
+	if why := d.Faults[0].Environments[onLocal]; strings.Contains(why, onDocker) {
+		t.Errorf("doctor suggests Docker, where the trial has failed: %s", why)
 	}
 }

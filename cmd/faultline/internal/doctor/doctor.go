@@ -117,14 +117,13 @@ func Abilities(faults []nemesis.Fault, clusters map[string]cluster.Cluster, reas
 				a.Environments[name] = err.Error()
 			}
 		}
-		a.hint()
 		all = append(all, a)
 	}
 	return all
 }
 
-// hint adds a suggestion to each reason, for example "; possible with --on docker".
-func (a Ability) hint() {
+// Hint adds a suggestion to each reason, for example "; possible with --on docker". Call it after all trials of the fault.
+func (a Ability) Hint() {
 	var can []string
 	for _, w := range []string{onSim, onLocal, onDocker} {
 		if why, asked := a.Environments[w]; asked && why == "" {
