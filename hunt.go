@@ -31,7 +31,7 @@ func (l Lab) Hunt(ctx context.Context, t Test, limits Hunting) (Hunt, error) {
 		return Hunt{}, err
 	}
 	t = job.WithoutSecrets(l.parts(), t) // the hunt's journal stores the test
-	l = l.knowingImage(ctx, t)
+	l, t = l.knowingImage(ctx, t), l.withExactRelease(ctx, t)
 	l.caches = &cacheprobe.Memory{}
 	in := func(runs string) Lab {
 		own := l

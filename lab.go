@@ -76,10 +76,19 @@ func (l Lab) parts() spec.Parts {
 // knowingImage returns a lab for one test and its variants. If the test names an image, the jobs of
 // that lab have the image's version.
 func (l Lab) knowingImage(ctx context.Context, t Test) Lab {
-	if l.imageVersion == "" {
+	if l.imageVersion == "" && spec.OwnBuild(t) != "" {
 		l.imageVersion = l.session().ImageVersion(ctx, l.parts(), t)
 	}
 	return l
+}
+
+// withExactRelease replaces a version such as 8 by the release that the server reports. The settings and
+// the known bugs of a test depend on that release.
+func (l Lab) withExactRelease(ctx context.Context, t Test) Test {
+	if job.NamesSeries(l.parts(), t) {
+		t.Version = cmp.Or(l.session().ImageVersion(ctx, l.parts(), t), t.Version)
+	}
+	return t
 }
 
 func (l Lab) session() runner.Session {
@@ -155,8 +164,10 @@ func (l Lab) Run(ctx context.Context, t Test) (Run, error) {
 // If ctx is canceled, Perform ends the main phase and checks the history so far. If Perform returns an
 // error, the verdict is never valid.
 func (l Lab) Perform(ctx context.Context, j Job) (_ Run, err error) {
-	if l = l.knowingImage(ctx, j.Test()); l.imageVersion != "" && j.Test().Version == "" {
-		if j, err = l.Prepare(j.job.Given()); err != nil {
+	l = l.knowingImage(ctx, j.Test())
+	exact := l.withExactRelease(ctx, j.job.Given())
+	if l.imageVersion != "" && j.Test().Version == "" || exact.Version != j.job.Given().Version {
+		if j, err = l.Prepare(exact); err != nil {
 			return Run{}, err
 		}
 	}

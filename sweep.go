@@ -20,7 +20,7 @@ func (l Lab) Seeds(ctx context.Context, t Test, first, last uint64) iter.Seq2[Ru
 // real nodes take place one after another.
 func (l Lab) Sweep(ctx context.Context, t Test, seeds SeedRange) iter.Seq2[Run, error] {
 	return func(yield func(Run, error) bool) {
-		l := l.knowingImage(ctx, t)
+		l, t := l.knowingImage(ctx, t), l.withExactRelease(ctx, t)
 		l.caches = &cacheprobe.Memory{}
 		first, err := l.Prepare(t.WithSeed(seeds.First))
 		if err == nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/faultline-dev/faultline/cluster"
 	"github.com/faultline-dev/faultline/internal/run/spec"
@@ -14,7 +15,7 @@ import (
 // versions lack. ok is false if there is no image that this process can ask.
 func ToAskVersion(parts spec.Parts, t spec.Test) (_ Job, ok bool) {
 	system, err := parts.System(t.System)
-	if spec.OwnBuild(t) == "" || err != nil || system.Versions.Running == nil {
+	if spec.OwnBuild(t) == "" && !NamesSeries(parts, t) || err != nil || system.Versions.Running == nil {
 		return Job{}, false
 	}
 	if plan, err := os.Stat(t.Plan); err == nil && !plan.Mode().IsRegular() {
@@ -25,6 +26,9 @@ func ToAskVersion(parts spec.Parts, t spec.Test) (_ Job, ok bool) {
 		return Job{}, false
 	}
 	plain := spec.Test{System: t.System, Image: t.Image, Binary: t.Binary, On: t.On, Nemesis: "none"}
+	if spec.OwnBuild(t) == "" {
+		plain.Version = t.Version
+	}
 	plain.Options = map[string]string{spec.VaryOption: "false"}
 	for name, value := range t.Options {
 		ofEnvironment := slices.ContainsFunc(on.Options, func(o options.Option) bool { return o.Name == name })
@@ -40,6 +44,18 @@ func ToAskVersion(parts spec.Parts, t spec.Test) (_ Job, ok bool) {
 		}
 	}
 	return Job{}, false
+}
+
+// NamesSeries reports whether the test's version is one such as Redis 8, for which a package manager or a
+// registry chooses the release.
+func NamesSeries(parts spec.Parts, t spec.Test) bool {
+	system, err := parts.System(t.System)
+	if err != nil || t.Version == "" || spec.OwnBuild(t) != "" || len(system.Startup.Images) != 1 {
+		return false
+	}
+	image := system.Startup.Images[0]
+	isMoreExact := func(listed string) bool { return strings.Count(listed, ".") > strings.Count(t.Version, ".") }
+	return image.Release != nil && slices.ContainsFunc(image.Versions, isMoreExact) && !slices.Contains(image.Versions, t.Version)
 }
 
 // Launches reports whether the system can describe the job's nodes for a version. It may refuse one

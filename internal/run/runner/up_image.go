@@ -18,7 +18,7 @@ func (s Session) ImageVersion(ctx context.Context, parts spec.Parts, t spec.Test
 	if !ok {
 		return ""
 	}
-	s.log("asking %s for its version", cmp.Or(t.Binary, "the image "+t.Image))
+	s.log("asking %s for its version", cmp.Or(t.Binary, "the image "+cmp.Or(t.Image, "of "+t.System+" "+t.Version)))
 	s.Keep, s.Progress = nil, nil
 	c, err := s.StartCluster(ctx, j)
 	if err == nil {

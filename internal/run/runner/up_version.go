@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,7 +14,8 @@ import (
 // series such as 8.8. Known bugs are listed by release, so a series would match the wrong ones.
 func (s *inquiry) askVersion(ctx context.Context) {
 	chosen := s.report.version
-	isSeries := strings.Count(chosen, ".") == 1
+	isMajor := !strings.Contains(chosen, ".") && !slices.Contains(s.System.Versions.Known, chosen) // PostgreSQL 15 names Debian's build
+	isSeries := isMajor || strings.Count(chosen, ".") == 1
 	if s.System.Versions.Running == nil || chosen != "" && !isSeries {
 		return
 	}

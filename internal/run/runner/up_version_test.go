@@ -16,7 +16,7 @@ func (oneBuiltNode) ImageOrigin(context.Context) string { return "from conda-for
 
 func TestTheRecordHasTheExactVersionAndItsOrigin(t *testing.T) {
 	t.Parallel()
-	for chosen, want := range map[string]string{"": "8.8.0", "8.8": "8.8.0", "8.8.1": "8.8.1", "8.6": "8.6"} {
+	for chosen, want := range map[string]string{"": "8.8.0", "8": "8.8.0", "8.8": "8.8.0", "8.8.1": "8.8.1", "8.6": "8.6"} {
 		s := &inquiry{report: serverReport{version: chosen}}
 		s.Cluster, s.Runtime = oneBuiltNode{}, cluster.Real()
 		s.System.Versions.Running = func(context.Context, clients.Target) (string, error) { return "8.8.0", nil }
