@@ -4,7 +4,7 @@
 NIGHTLY_code       := platforms newest-libraries workflows sim-explore mutants fuzz-briefly dist-test
 NIGHTLY_programs   := integration-searches integration-internal race-requests race-rounds
 NIGHTLY_command    := integration-command examples-run examples-jepsen examples-testcontainers
-NIGHTLY_systems    := slow-servers several-workloads integration-long dockerfiles readme-runs conformance-one suites controls
+NIGHTLY_systems    := slow-servers several-workloads integration-long dockerfiles readme-runs readme-newest-docker conformance-one suites controls
 NIGHTLY_bugs       := track-record-check suite-bugs story-bugs suite-rejections lock-mutants generated-stores
 NIGHTLY_speed      := bench
 NIGHTLY_kubernetes := kubernetes
@@ -56,13 +56,15 @@ integration-long: build
 dockerfiles: build
 	FAULTLINE_LONG=1 $(call integration,1,./docker,-run '^TestIntegrationDockerfiles$$')
 
-.PHONY: readme-runs
+.PHONY: readme-runs readme-newest-docker
 # On GitHub's machines, which have neither Debian 12 nor micromamba, these runs take the images that most users get.
 readme-runs: build
-	grep '^faultline run --system' README.md | while read -r line; do \
-		case "$$line" in *"loses writes") want=1;; *) want=0;; esac; \
-		bin/$${line%%#*} --runs '$(RESULTS)/readme' </dev/null; [ $$? -eq $$want ] || exit 1; \
-	done
+	mkdir -p '$(RESULTS)/readme' && cd '$(RESULTS)/readme' && \
+		'$(CURDIR)/internal/tools/engines/readme.sh' '$(CURDIR)/bin/faultline' '$(CURDIR)/README.md'
+
+# Debian's unstable suite has its newest Docker.
+readme-newest-docker: build
+	README=1 SUITE=$(or $(SUITE),sid) internal/tools/engines/run.sh
 
 conformance-one:
 	$(MAKE) conformance CELLS=one

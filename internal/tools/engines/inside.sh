@@ -43,16 +43,32 @@ for image in *.tar; do
 	docker load -q -i "$image"
 done
 
-skip=
-if ! grep -qw memory /sys/fs/cgroup/cgroup.controllers; then
-	skip=TestIntegrationLimits
-	echo "skipping $skip, since this cgroup has no controllers; EMULATE=1 has them"
-fi
+as_tester() { HOME=/home/tester setpriv --reuid tester --regid tester --init-groups "$@"; }
+
+run_tests() {
+	skip=
+	if ! grep -qw memory /sys/fs/cgroup/cgroup.controllers; then
+		skip=TestIntegrationLimits
+		echo "skipping $skip, since this cgroup has no controllers; EMULATE=1 has them"
+	fi
+	for test in *.test; do
+		as_tester env FAULTLINE_BIN=/tests/faultline FAULTLINE_REQUIRE_DOCKER=1 "./$test" \
+			-test.v -test.timeout 1h -test.run "$TESTS" -test.skip "$skip" || result="some tests failed"
+	done
+}
+
+# This Debian has neither micromamba nor Maven, so faultline asks for the official image of Redis. Without a
+# network, the image that was loaded must take that name.
+run_readme() {
+	built=$(docker images --format '{{.Repository}}:{{.Tag}}' faultline/redis)
+	official=${built#faultline/}
+	docker tag "$built" "${official%-*}"
+	docker rmi "$built"
+	cd /home/tester
+	as_tester /tests/readme.sh /tests/faultline /tests/README.md || result="a command of the README failed"
+}
+
 result="all tests passed"
-for test in *.test; do
-	HOME=/home/tester FAULTLINE_BIN=/tests/faultline FAULTLINE_REQUIRE_DOCKER=1 \
-		setpriv --reuid tester --regid tester --init-groups "./$test" \
-		-test.v -test.timeout 1h -test.run "$TESTS" -test.skip "$skip" || result="some tests failed"
-done
+if [ -f README.md ]; then run_readme; else run_tests; fi
 echo "$result"
 sleep 1 # the emulator's console must write that line before the machine ends

@@ -4,24 +4,30 @@
 # Needs root, mmdebstrap and bin/faultline.
 #
 #   ENGINE    docker, with its containerd image store, or podman
-#   SUITE     Debian's suite, and MIRROR its source
+#   SUITE     Debian's suite, and MIRROR its source; sid has the newest engine
+#   README    if set, run the commands of README.md instead of the tests; see readme.sh
 #   PACKAGES  folders of the tests, and TESTS a pattern for their names
 #   IMAGES    the systems whose images these tests need
 #   EMULATE   if set, boot Debian's own kernel in qemu-system-x86: slow, but with AppArmor, netem and all controllers
 set -eu
-: "${ENGINE:=docker}" "${SUITE:=trixie}" "${PACKAGES:=docker docker/images pods faultlinetc}" "${TESTS:=^TestIntegration}"
+[ -z "${README:-}" ] || IMAGES="redis etcd zookeeper"
+: "${ENGINE:=docker}" "${SUITE:=trixie}" "${PACKAGES:=docker docker/images faultlinetc}" "${TESTS:=^TestIntegration}"
 : "${IMAGES:=redis redis:7.0.15 etcd etcd:3.5.2 zookeeper}"
 here=$(cd "$(dirname "$0")" && pwd)
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/faultline-engines
-debian=$cache/$SUITE
+debian=$cache/$SUITE-$ENGINE${EMULATE:+-emulated}
+
+debs=docker.io,docker-cli,iptables,nftables,iproute2,procps,mount,passwd
+[ "$ENGINE" != podman ] || debs=$debs,podman,netavark,aardvark-dns
+[ -z "${EMULATE:-}" ] || debs=$debs,apparmor,kmod,linux-image-amd64,initramfs-tools
 
 mkdir -p "$cache"
-if ! [ -d "$debian" ]; then
-	rm -rf --one-file-system "$debian.new"
-	mmdebstrap --variant=apt \
-		--include=docker.io,docker-cli,podman,netavark,aardvark-dns,iptables,nftables,iproute2 \
-		--include=apparmor,kmod,procps,linux-image-amd64,initramfs-tools "$SUITE" "$debian.new" ${MIRROR:-}
+# After a week, Debian may have a newer engine.
+if ! [ -d "$debian" ] || [ -n "$(find "$debian" -maxdepth 0 -mtime +6)" ]; then
+	rm -rf --one-file-system "$debian" "$debian.new"
+	mmdebstrap --variant=apt --include="$debs" "$SUITE" "$debian.new" ${MIRROR:-}
 	mv "$debian.new" "$debian"
+	touch "$debian"
 fi
 
 work=$(mktemp -d "$cache/run.XXXXXX")
@@ -42,9 +48,13 @@ cp -a --reflink=auto "$debian" "$root"
 mkdir "$root/tests" "$root/old"
 cp bin/faultline "$here/inside.sh" "$root/tests/"
 printf "ENGINE='%s' TESTS='%s'\n" "$ENGINE" "$TESTS" >"$root/tests/settings"
-for package in $PACKAGES; do
-	${GO:-go} test -vet=off -c -o "$root/tests/" "./$package"
-done
+if [ -n "${README:-}" ]; then
+	cp README.md "$here/readme.sh" "$root/tests/"
+else
+	for package in $PACKAGES; do
+		${GO:-go} test -vet=off -c -o "$root/tests/" "./$package"
+	done
+fi
 for system in $IMAGES; do
 	docker save -o "$root/tests/$system.tar" "$(bin/faultline images build "$system")"
 done
