@@ -46,7 +46,7 @@ runs:
         } >>"$GITHUB_OUTPUT"
     # Restoring and saving are separate steps, since actions/cache saves nothing in a job that fails.
     - id: program
-      uses: actions/cache/restore@v5
+      uses: actions/cache/restore@v6
       with:
         path: ${{ steps.keys.outputs.folder }}
         key: ${{ steps.keys.outputs.program }}
@@ -58,7 +58,7 @@ runs:
         REPOSITORY: ${{ github.action_repository }}
       run: make -C "$GITHUB_ACTION_PATH" build
     - if: steps.program.outputs.cache-hit != 'true'
-      uses: actions/cache/save@v5
+      uses: actions/cache/save@v6
       with:
         path: ${{ steps.keys.outputs.folder }}
         key: ${{ steps.keys.outputs.program }}
@@ -72,7 +72,7 @@ runs:
         echo "$GITHUB_ACTION_PATH/bin" >>"$GITHUB_PATH"
     - id: cached
       if: inputs.args != ''
-      uses: actions/cache/restore@v5
+      uses: actions/cache/restore@v6
       with:
         path: ${{ runner.temp }}/faultline-images.tar
         key: ${{ steps.keys.outputs.images }}
@@ -144,7 +144,7 @@ runs:
           echo "key=$key" >>"$GITHUB_OUTPUT"
         fi
     - if: ${{ !cancelled() && steps.packed.outputs.key != '' }}
-      uses: actions/cache/save@v5
+      uses: actions/cache/save@v6
       with:
         path: ${{ runner.temp }}/faultline-images.tar
         key: ${{ steps.packed.outputs.key }}
