@@ -59,12 +59,12 @@ most time to what shows something new.
 
 Each cause is one finding: a bug, a known bug, or a design limitation of your program. At the
 end the hunt replays and shrinks each bug, and drafts a report.`,
-		Example: `  faultline hunt --system etcd --version 3.5.12 --for 20m
+		Example: `  faultline hunt --system etcd --version 3.5.9 --for 20m
   faultline hunt --system redis --client "python3 my_lock.py"
   faultline hunt --system etcd --for 1h --ignore-known-bugs         fail only for new bugs
 
   faultline hunt --system postgres --client "python3 shop.py" --only redeem,redeem
-  faultline hunt --system etcd --version 3.5.12 --for 20m --resume --against 3.7.3
+  faultline hunt --system etcd --version 3.5.9 --for 20m --resume --against 3.7.5
   faultline hunt --system etcd --for 1h --known accepted.yaml       fail only for other findings
   faultline hunt --system ./mystore.yaml --for 8h --shard 3/20      see 'faultline merge'
   faultline hunt --system ./mystore.yaml --stage crashes --for 2m   only crash states`,
