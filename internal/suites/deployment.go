@@ -127,7 +127,11 @@ func ForDeployment(ctx context.Context, lab faultline.Lab, t faultline.Test, tol
 			continue
 		}
 		expect := Expect{Verdict: checker.Valid, acceptance: &acceptance{situation, about.known}}
-		s.Cases = append(s.Cases, Case{Name: situation.Name, Pos: name, Test: situation.Test, Of: 1, Need: 1, Retries: 1, Expect: expect})
+		c := Case{Name: situation.Name, Pos: name, Test: situation.Test, Of: 1, Need: 1, Expect: expect}
+		if len(subject.Open(situation.Name)) == 0 { // otherwise a second run could not pass either
+			c.Retries = 1
+		}
+		s.Cases = append(s.Cases, c)
 	}
 	return s, nil
 }

@@ -98,3 +98,22 @@ func TestASlowStartOnAnOverloadedMachineHasNoVerdict(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestTheResultNamesADifferenceAndItsFlag(t *testing.T) {
+	subject := deployment.Subject{Servers: []string{"n1", "n2", "n3"}, Failover: 9 * time.Second}
+	subject.About.Differences.Add(conffile.Difference{Kind: conffile.Machines, Text: "The test adds n3.", Supply: "Pass --nodes 2."})
+	killed := subject.Situations()[2]
+	s := Suite{survey: &survey{situations: []deployment.Situation{killed}, subject: subject}}
+	s.Warnings = s.survey.differences()
+	s.Cases = []Case{{Name: killed.Name, Of: 1, Need: 1, Expect: Expect{acceptance: &acceptance{situation: killed}}}}
+	run := func(context.Context, faultline.Test) (faultline.Run, error) { return killedPrimary(t, "n2"), nil }
+	m := Sum(s, Execute(t.Context(), s, Options{Now: time.Now, Run: run}))
+	var text strings.Builder
+	if err := m.WriteText(&text); err != nil {
+		t.Fatal(err)
+	}
+	got := strings.Join(strings.Fields(text.String()), " ")
+	if m.State() != Undecided || strings.Count(got, "Pass --nodes 2.") != 1 || !strings.Contains(got, "or add --accept machines.") {
+		t.Errorf("got %s in\n%s", m.State(), text.String())
+	}
+}

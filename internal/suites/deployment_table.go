@@ -147,5 +147,6 @@ func (m Summary) situations() render.Document {
 	if m.State() == Unexpected && deployment.Accepting(m.seenRisks()...) != nil {
 		accept = "To accept these risks, copy " + cmp.Or(m.knownFile, deployment.KnownFile) + ", and name the copy with --known."
 	}
-	return render.Document{table, render.Paragraph(deployment.Legend), sections, render.Gap{}, render.Paragraph(accept)}
+	differences := render.Section{Title: "Warning: the test differs from your deployment", Body: paragraphs(m.Suite.survey.differences())}
+	return render.Document{table, render.Paragraph(deployment.Legend), differences, sections, render.Gap{}, render.Paragraph(accept)}
 }

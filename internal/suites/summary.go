@@ -218,6 +218,9 @@ func (c CaseSummary) limits() (all render.Statements) {
 // limits returns what a reader must know before trusting the result of the suite.
 func (m Summary) limits() render.Statements {
 	all := m.warnings()
+	if m.Suite.survey != nil { // its differences come first, and stand below its table
+		all = all[len(m.Suite.survey.differences()):]
+	}
 	for _, c := range m.Cases {
 		all = append(all, c.Limits.About(c.Name)...)
 	}

@@ -1,7 +1,6 @@
 package deployment
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -31,7 +30,7 @@ func TestADifferenceKeepsItsSituationsFromPassing(t *testing.T) {
 		subject.Tolerance.Differences = []conffile.Kind{c.accepted}
 		writes := writesOf(t, 40*s, c.store, injected("kill:leader", 6*s, 26*s, "n1")...)
 		row := situationOf(t, subject, c.situation).judge(rundir.Results{}, nil, writes, silence)
-		if got := summary(row); got != c.want || row.Doubt != "" && !strings.Contains(row.Doubt, "--accept "+string(c.kind)) {
+		if got := summary(row); got != c.want || row.Doubt != "" && row.Differs != string(c.kind) {
 			t.Errorf("%s: got %q in %+v", name, got, row)
 		}
 	}

@@ -26,6 +26,8 @@ type Row struct {
 	Outage           Outage
 	// IsMeasured is set if the situation has occurred, and Loss and Outage come from its history.
 	IsMeasured bool
+	// Differs lists the kinds of differences that keep the row from passing, as --accept takes them.
+	Differs string
 	// LacksSettings is set if faultline could not read a part of the files, so that no line of the user is to blame.
 	LacksSettings bool
 	// Doubt says why the row cannot pass even without a risk, or is "".
@@ -117,7 +119,8 @@ func (j *judgement) judgeDifferences() {
 	if len(open) == 0 {
 		return
 	}
-	j.doubt("the test differs from your deployment, as the warnings say. To accept that, add --accept " + strings.Join(open.Kinds(), ","))
+	j.row.Differs = strings.Join(open.Kinds(), ",")
+	j.row.Doubt = "the test differs from your deployment"
 	if j.row.LacksSettings = len(open.Where(conffile.Kind.Misleads)) > 0; !j.row.LacksSettings {
 		return
 	}
