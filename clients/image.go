@@ -32,9 +32,8 @@ type Image struct {
 	// Release returns the published builds of a version, or nil if the image for this version has
 	// another source. Such an image has no entry point that containers can rely on.
 	Release func(version string) (*Release, error)
-	// Official returns the vendor's image that --image accepts in place of a version. If it is not nil,
-	// the error of a failed build advises that image.
-	Official func(version string) string
+	// Official is an image of the vendor that --image accepts, or "". The error of a failed build names it.
+	Official string
 	// Binary is set if users can test their own build of the server with --binary.
 	Binary *Binary
 }

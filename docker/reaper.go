@@ -2,6 +2,7 @@ package docker
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,7 +53,7 @@ func list(ctx context.Context, c *client.Client, label string) ([]Item, error) {
 		return nil, fmt.Errorf("docker: cannot list containers: %w", err)
 	}
 	for _, x := range cs.Items {
-		add("container", x.ID, strings.TrimPrefix(first(x.Names, x.ID), "/"), x.Labels)
+		add("container", x.ID, strings.TrimPrefix(cmp.Or(cmp.Or(x.Names...), x.ID), "/"), x.Labels)
 	}
 	ns, err := c.NetworkList(ctx, client.NetworkListOptions{Filters: filter})
 	if err != nil {
@@ -69,13 +70,6 @@ func list(ctx context.Context, c *client.Client, label string) ([]Item, error) {
 		add("volume", x.Name, x.Name, x.Labels)
 	}
 	return items, nil
-}
-
-func first(s []string, otherwise string) string {
-	if len(s) > 0 {
-		return s[0]
-	}
-	return otherwise
 }
 
 // remove removes the given containers, networks and volumes. It begins with the containers, since

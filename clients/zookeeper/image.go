@@ -3,9 +3,7 @@ package zookeeper
 import (
 	"embed"
 	"errors"
-	"path/filepath"
 	"regexp"
-	"strings"
 
 	"github.com/faultline-dev/faultline/clients"
 	"github.com/faultline-dev/faultline/internal/base/release"
@@ -21,7 +19,7 @@ const debianVersion = "3.8.0"
 func image() clients.Image {
 	return clients.Image{
 		Name: "zookeeper", Versions: []string{"3.10.0", "3.9.6", "3.9.3", "3.9.1", debianVersion, "3.5.10"},
-		Files: files, Maven: artifacts, Official: officialImage,
+		Files: files, Maven: artifacts, Official: "zookeeper:3.9",
 		Copy: map[string]string{"start": "usr/local/bin/faultline-zookeeper"},
 		Binary: &clients.Binary{
 			Name: "zookeeper", Example: "zookeeper-server/target/zookeeper-VERSION.jar",
@@ -29,14 +27,6 @@ func image() clients.Image {
 			Finish: "busybox rm -f /opt/classes.jsa && sh /opt/archive", // the old archive has the release's classes
 		},
 	}
-}
-
-// officialImage returns the official image of a version's series, such as zookeeper:3.9.
-func officialImage(version string) string {
-	if release.Before(version, "3.6") {
-		return "zookeeper:3.5.8" // the only image of that series that faultline can start
-	}
-	return "zookeeper:" + strings.TrimSuffix(version, filepath.Ext(version))
 }
 
 // artifacts returns ZooKeeper's Maven artifact, plus the runtime dependencies that Maven does not

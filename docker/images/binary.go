@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/faultline-dev/faultline/clients"
@@ -92,10 +91,6 @@ func layerKey(base string, files map[string][]byte) string {
 
 // buildLayer makes all files executable, since the download of a CI artifact drops that permission.
 func (j *job) buildLayer(ctx context.Context, base string, files map[string][]byte) (err error) {
-	if j.dir, err = os.MkdirTemp(j.cache, "build-*"); err != nil {
-		return err
-	}
-	j.root = filepath.Join(j.dir, "root")
 	for name, content := range files {
 		err = errors.Join(err, j.place(name, func(path string) error { return os.WriteFile(path, content, 0o755) }))
 	}

@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -60,6 +61,8 @@ func (b Builder) newJob(ctx context.Context, r recipe, version string) (*job, er
 		}
 		j.tag = Self + ":" + j.key
 	}
+	j.dir = filepath.Join(j.cache, "build-"+rand.Text()) // only a build creates it
+	j.root = filepath.Join(j.dir, "root")
 	return j, nil
 }
 
@@ -82,26 +85,18 @@ func cacheDir() (string, error) {
 	return dir, nil
 }
 
-func (j *job) close() {
-	if j.dir != "" {
-		_ = os.RemoveAll(j.dir)
-	}
-}
+func (j *job) close() { _ = os.RemoveAll(j.dir) }
 
 // build creates the image's files and imports them as an image. If this machine lacks the necessary
 // tools, the engine builds the image from the recipe's Dockerfile instead.
-func (j *job) build(ctx context.Context) (err error) {
+func (j *job) build(ctx context.Context) error {
 	if j.recipe.java != nil {
 		return j.buildOnJava(ctx)
 	}
-	if j.dir, err = os.MkdirTemp(j.cache, "build-*"); err != nil {
+	if err := os.MkdirAll(j.root, 0o755); err != nil {
 		return err
 	}
-	j.root = filepath.Join(j.dir, "root")
-	if err := os.Mkdir(j.root, 0o755); err != nil {
-		return err
-	}
-	err = j.recipe.root(ctx, j)
+	err := j.recipe.root(ctx, j)
 	if lack, ok := errors.AsType[*lacking](err); ok {
 		j.say("%s; Docker builds the image from a Dockerfile instead", lack)
 		return j.dockerfile(ctx)

@@ -3,6 +3,7 @@
 package images
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"embed"
@@ -78,12 +79,7 @@ func folder(files fs.FS, name string) fs.FS {
 
 // Ref returns the name that a cluster.Pod uses for an image built by faultline, for example
 // "faultline/etcd:3.5.0". An empty version means the default.
-func Ref(name, version string) string {
-	if version == "" {
-		return prefix + name
-	}
-	return prefix + name + ":" + version
-}
+func Ref(name, version string) string { return clients.Image{Name: name}.Ref(version) }
 
 // Ours reports whether faultline can build the image.
 func Ours(ref string) bool { return strings.HasPrefix(ref, prefix) }
@@ -166,8 +162,8 @@ func (b Builder) Ensure(ctx context.Context, ref string) (string, error) {
 		build = j.buildRelease
 	}
 	if err := build(ctx); err != nil {
-		if r.Official != nil && !errors.Is(err, context.Canceled) {
-			err = fmt.Errorf("%w\nTo use the official image instead, run with --image %s", err, r.Official(version))
+		if r.Official != "" && !errors.Is(err, context.Canceled) {
+			err = fmt.Errorf("%w\nAn official image needs no build. To use one, run with a flag such as --image %s", err, r.Official)
 		}
 		return "", fmt.Errorf("images: cannot build %s: %w", strings.TrimPrefix(ref, prefix), err)
 	}
@@ -308,20 +304,14 @@ func (b Builder) find(ref string) (recipe, string, error) {
 func checkVersion(r recipe, version string) error {
 	for _, c := range version {
 		if !strings.ContainsRune("0123456789abcdefghijklmnopqrstuvwxyz.-", c) {
-			return fmt.Errorf("images: %s %q: %w; expected a version like %s", r.Name, version, ErrVersion, first(r.Versions, "1.2.3"))
+			example := cmp.Or(cmp.Or(r.Versions...), "1.2.3")
+			return fmt.Errorf("images: %s %q: %w; expected a version like %s", r.Name, version, ErrVersion, example)
 		}
 	}
 	if r.Module == nil && r.Maven == nil && r.Release == nil && len(r.Versions) > 0 && !slices.Contains(r.Versions, version) {
 		return fmt.Errorf("images: %s %s: %w; available: %s. Use --image for other versions", r.Name, version, ErrVersion, strings.Join(r.Versions, ", "))
 	}
 	return nil
-}
-
-func first(s []string, otherwise string) string {
-	if len(s) > 0 {
-		return s[0]
-	}
-	return otherwise
 }
 
 func (b Builder) has(ctx context.Context, ref string) (bool, error) {

@@ -79,7 +79,6 @@ func javaRoot(ctx context.Context, j *job) error {
 func (j *job) buildOnJava(ctx context.Context) error {
 	base := *j
 	base.recipe, base.tag = *j.recipe.java, j.tag+"-base"
-	defer base.close()
 	if err := base.build(ctx); err != nil {
 		return err
 	}

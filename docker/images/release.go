@@ -39,11 +39,10 @@ func (r recipe) withRelease(version string) (_ recipe, err error) {
 
 // buildRelease builds the image from conda-forge's package. Without micromamba, it gives the official
 // image the job's name, so that Kubernetes finds either under the same name.
-func (j *job) buildRelease(ctx context.Context) (err error) {
-	if j.dir, err = os.MkdirTemp(j.cache, "build-*"); err != nil {
+func (j *job) buildRelease(ctx context.Context) error {
+	if err := os.MkdirAll(j.dir, 0o755); err != nil {
 		return err
 	}
-	j.root = filepath.Join(j.dir, "root")
 	official := j.recipe.release.Official
 	if _, err := exec.LookPath("micromamba"); err != nil {
 		j.say("micromamba is not installed; using the official image %s", official)

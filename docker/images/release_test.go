@@ -90,10 +90,8 @@ func TestAFailedBuildAdvisesTheOfficialImage(t *testing.T) {
 	defer func() { _ = c.Close() }()
 	b := releases()
 	b.Engine, b.Cache = c, t.TempDir()
-	for version, want := range map[string]string{"3.10.0": "3.10", "3.9.6": "3.9", "3.5.10": "3.5.8"} {
-		_, err := b.Ensure(t.Context(), prefix+"zookeeper:"+version)
-		if text := fmt.Sprint(err); !strings.Contains(text, "forbidden") || !strings.HasSuffix(text, "--image zookeeper:"+want) {
-			t.Errorf("%s: got %v", version, err)
-		}
+	_, err = b.Ensure(t.Context(), prefix+"zookeeper")
+	if text := fmt.Sprint(err); !strings.Contains(text, "forbidden") || !strings.HasSuffix(text, "--image zookeeper:3.9") {
+		t.Errorf("got %v", err)
 	}
 }

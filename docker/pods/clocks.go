@@ -57,9 +57,6 @@ func (g *Group) Reset(ctx context.Context, node string) error {
 	return g.setClocks(ctx, node, clock.Skew{Rate: 1})
 }
 
-// neutral reports whether s has neither offset nor drift.
-func neutral(s clock.Skew) bool { return s.Offset == 0 && s.Rate == 1 }
-
 // Offsets returns the clock offset of each running node. If a node's processes disagree, it returns
 // the offset farthest from the requested one.
 func (g *Group) Offsets(ctx context.Context, nodes []string) (map[string]time.Duration, error) {
@@ -98,7 +95,7 @@ func (n *Node) offset(ctx context.Context) (worst time.Duration, ok bool, err er
 
 func (g *Group) setClocks(ctx context.Context, node string, s clock.Skew) error {
 	return g.locked(node, func(n *Node) error {
-		if n.skew == nil && neutral(s) {
+		if n.skew == nil && s.IsNeutral() {
 			return nil
 		}
 		s.Since = time.Now().UnixNano()

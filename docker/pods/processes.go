@@ -114,7 +114,7 @@ func (n *Node) restore(ctx context.Context) (err error) {
 	if err == nil {
 		err = n.applyTraps(ctx, "")
 	}
-	if err == nil && n.skew != nil && !neutral(*n.skew) {
+	if err == nil && n.skew != nil && !n.skew.IsNeutral() {
 		err = n.applyClocks(ctx)
 	}
 	return err

@@ -10,6 +10,9 @@ type Skew struct {
 	Since int64 `json:"since,omitempty"`
 }
 
+// IsNeutral reports whether s has neither offset nor drift.
+func (s Skew) IsNeutral() bool { return s.Offset == 0 && s.Rate == 1 }
+
 // Request is a request to the process that changes the clocks of a container.
 type Request struct {
 	// Skew is the requested change. If it is nil, the clocks are read, but not changed.

@@ -145,7 +145,7 @@ func (h *changer) change(pid int) (*held, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !p.patched() && neutral(*h.skew) {
+	if !p.patched() && h.skew.IsNeutral() {
 		return nil, nil
 	}
 	if err := p.set(*h.skew); err != nil {

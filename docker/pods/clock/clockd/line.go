@@ -62,16 +62,13 @@ func decode(b []byte) Face {
 	return f
 }
 
-// neutral reports whether s has neither offset nor drift.
-func neutral(s clock.Skew) bool { return s.Offset == 0 && s.Rate == 1 }
-
 func rateOf(s clock.Skew) int64 { return int64(s.Rate * float64(one)) }
 
 // faceOf returns the clocks that a process sees after the change s. mono is the machine's monotonic
 // time. If bend is true, the rate also applies to the monotonic clock.
 func faceOf(s clock.Skew, current Face, mono int64, bend bool) Face {
 	f := Face{Real: correctLine(), Mono: current.Mono}
-	if !neutral(s) {
+	if !s.IsNeutral() {
 		f.Real = Line{Base: s.Since, At: s.Since + s.Offset, Rate: rateOf(s)}
 	}
 	rate := one
