@@ -115,6 +115,9 @@ func TestEachDifferenceHasItsKind(t *testing.T) {
 		"servers that forget":          {"redis", "restart", threePods(sidecar, sentinelBy(keeps))},
 		"a sentinel on a ConfigMap":    {"redis", "readOnly,restart", threePods(sidecar, sentinelBy("exec redis-sentinel /boot/sentinel.conf"))},
 		"a Cluster in pods":            {"redis", "pod-address", with(redisPods, "replicas: 1", "replicas: 3", "maxmemory 100mb", "cluster-enabled yes")},
+		"nodes.conf on no volume": {
+			"redis", "pod-address,volume", with(redisPods, "replicas: 1", "replicas: 3", "maxmemory 100mb", "cluster-enabled yes\n    cluster-config-file /etc/n.conf"),
+		},
 
 		"a chart":            {"zookeeper", "", zooKeeperChart},
 		"myid in vain":       {"zookeeper", "lines", with(zooKeeperChart, "> /store/myid", "> /tmp/myid")},

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -43,6 +44,9 @@ func (d *deployment) notePod(p *deployed.Program) {
 			"Let an init container copy the file to a volume.")
 	case !main.IsKept:
 		p.Differs(conffile.Restart, "a new pod gets its first settings again, but in the test it remembers the last fail-over.", "")
+	}
+	if members := inFolder(p, cmp.Or(setting(p.Settings, "cluster-config-file"), "nodes.conf")); d.mode == clustered && !p.Outlasts(members) {
+		p.Differs(conffile.Volume, "a new pod starts without "+members+", so it knows no other node. The test's restarts keep that file.", "")
 	}
 	usesAddresses := d.mode == clustered || isSentinel(p) && !isOn(p.Settings, "sentinel announce-hostnames")
 	if p.HasNewAddress && usesAddresses {

@@ -188,7 +188,7 @@ func (n *Node) startPod(r replica, volumes map[string]conffile.File, data appear
 		}
 		for name, f := range s.Files {
 			if m, ok := s.mountOf(name); ok {
-				f.IsKept = f.IsKept || data == noData && s.outlasts(name)
+				f.IsKept = f.IsKept || data == noData && s.Outlasts(name)
 				volumes[m.Source] = f
 			}
 		}

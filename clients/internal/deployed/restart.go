@@ -30,14 +30,14 @@ func (a appearance) stat() (fs.FileInfo, error) {
 	return fstest.MapFS{"data": data}.Stat("data")
 }
 
-// outlasts reports whether a path is still there at the next start.
-func (s Start) outlasts(name string) bool {
+// Outlasts reports whether a path is still there at the next start.
+func (s Start) Outlasts(name string) bool {
 	m, isMounted := s.mountOf(name)
 	return s.Pod == nil || isMounted && m.Volatile == "" && !m.hasOnlyFiles
 }
 
 // holdsData reports whether an earlier start may have left something at a path.
-func (s Start) holdsData(name string) bool { return s.dataSeem != noData && s.outlasts(name) }
+func (s Start) holdsData(name string) bool { return s.dataSeem != noData && s.Outlasts(name) }
 
 // noteRestarts notes a difference unless `again` returns the same starts as the first time. It also marks the files that are kept.
 func (in *Input) noteRestarts(first []Start, again func(appearance) ([]Start, error)) {
