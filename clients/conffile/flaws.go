@@ -29,6 +29,8 @@ type Flaw struct {
 	// Sign is a regular expression that a line in the log or the status of some node must match, unless it is "". The text
 	// can then quote its groups, as in $1.
 	Sign string
+	// IsOfRelease is set if the files may be right for another release. It then proves nothing if faultline has guessed the release.
+	IsOfRelease bool
 	// Text says what is wrong, with the places of the lines.
 	Text string
 	// Fix has lines of the option config that should remove the flaw, and Omit are the lines that must go. A suite tries

@@ -25,7 +25,7 @@ func signs() []conffile.Flaw {
 			Text: "The members reject each other with “cluster ID mismatch”: they were founded with different lists of members, or different tokens.",
 		},
 		{
-			Name: "other-release", Harms: starts, Sign: `flag provided but not defined: (-[\w-]+)`,
+			Name: "other-release", Harms: starts, IsOfRelease: true, Sign: `flag provided but not defined: (-[\w-]+)`,
 			Text:   "This release of etcd does not have the flag -$1.",
 			Remedy: "The files must do without it before you upgrade. --version tests your own release." + conffile.NoSteps(flagsPage),
 		},

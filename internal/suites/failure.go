@@ -55,6 +55,8 @@ func (c CaseSummary) failure() *Failure {
 		f.Advice = "If your settings have caused this error, correct them. Otherwise try `faultline doctor`."
 	case o.State == Undecided && o.row.Differs != "":
 		f.Advice = "Supply what the warning asks for, or add --accept " + o.row.Differs + "."
+	case o.State == Undecided && o.row.LacksSettings:
+		f.Advice = "" // its sentence names the flag
 	case o.State == Undecided && c.Expect.acceptance != nil:
 		f.Advice = "Repeat the situation with --case on an idle machine. If it stays unknown, read the clients' errors in its report."
 	case c.Expect.acceptance != nil:

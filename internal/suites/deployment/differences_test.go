@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,18 @@ func TestADifferenceKeepsItsSituationsFromPassing(t *testing.T) {
 		row := situationOf(t, subject, c.situation).judge(rundir.Results{}, nil, writes, silence)
 		if got := summary(row); got != c.want || row.Doubt != "" && row.Differs != string(c.kind) {
 			t.Errorf("%s: got %q in %+v", name, got, row)
+		}
+	}
+}
+
+func TestFilesThatDoNotFitAGuessedReleaseHaveNoVerdict(t *testing.T) {
+	for version, fails := range map[string]bool{"": false, "3.7.5": true} {
+		subject := three(time.Second)
+		subject.Test.Version = version
+		subject.About.Flaws = []conffile.Flaw{{Harms: conffile.Damages(), IsOfRelease: true, Text: "It lacks a flag."}}
+		row := situationOf(t, subject, Calm).judge(rundir.Results{Error: "n1 has exited"}, nil, nil, silence)
+		if row.Has(conffile.NoStart) != fails || strings.Contains(row.Doubt, "--version") == fails {
+			t.Errorf("%q: got %+v", version, row)
 		}
 	}
 }

@@ -28,7 +28,7 @@ type Row struct {
 	IsMeasured bool
 	// Differs lists the kinds of differences that keep the row from passing, as --accept takes them.
 	Differs string
-	// LacksSettings is set if faultline could not read a part of the files, so that no line of the user is to blame.
+	// LacksSettings is set if faultline could not read a part of the files or their release, so that no line of the user is to blame.
 	LacksSettings bool
 	// Doubt says why the row cannot pass even without a risk, or is "".
 	Doubt string
@@ -115,6 +115,12 @@ func (s Situation) judge(r rundir.Results, parts map[string]rundir.Results, writ
 // judgeDifferences keeps a row from passing if the test is not what the user runs. If the servers lack some of the user's
 // settings, the row cannot fail either.
 func (j *judgement) judgeDifferences() {
+	isOfRelease := func(f conffile.Flaw) bool { return f.IsOfRelease }
+	if j.subject.guessesRelease() && j.row.Has(conffile.NoStart) && slices.ContainsFunc(j.row.Risks[0].Flaws, isOfRelease) {
+		j.row.Risks, j.row.Suspected, j.row.LacksSettings = nil, j.row.Risks, true
+		j.row.Doubt = "your files do not fit the default release; name your own with --version"
+		return
+	}
 	open := j.subject.Open(j.Name)
 	if len(open) == 0 {
 		return

@@ -83,6 +83,11 @@ func (s Subject) Open(situation string) conffile.Differences {
 	return s.About.Differences.Open(s.Tolerance.Differences...).Where(func(k conffile.Kind) bool { return k.Affects(situation) })
 }
 
+// guessesRelease reports whether neither the files nor the flags name a release.
+func (s Subject) guessesRelease() bool {
+	return s.Test.Config != "" && s.About.Release+s.Test.Version+s.Test.Image+s.Test.Binary == ""
+}
+
 // Workloads returns those that the table needs. A set shows which writes were lost, and when none succeeded.
 func Workloads() []string { return []string{"register", "set", "lock", "cache"} }
 
