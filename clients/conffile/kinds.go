@@ -13,6 +13,7 @@ const (
 	Logs       Kind = "logs"
 	Access     Kind = "access"
 	Container  Kind = "container"
+	AsInImage  Kind = "as-in-image"
 )
 
 // The kinds that keep situations from passing.
@@ -37,7 +38,7 @@ const (
 
 // IsHarmless reports whether no situation depends on the kind.
 func (k Kind) IsHarmless() bool {
-	return slices.Contains([]Kind{Assumed, SharedFile, Logs, Access, Container}, k)
+	return slices.Contains([]Kind{Assumed, SharedFile, Logs, Access, Container, AsInImage}, k)
 }
 
 // Affects reports whether a situation can end otherwise in production than in the test.
@@ -61,6 +62,7 @@ func (k Kind) words() (why, supply string) {
 		Logs:       {"Faultline starts the servers and reads their logs"},
 		Access:     {"Faultline's clients need a login and the state of each server"},
 		Container:  {"The containers are not your machines"},
+		AsInImage:  {"The test assumes Redis's container image, which accepts other machines without a password"},
 		Repaired: {
 			"Your files alone do not make the servers work together",
 			"Pass the files of each node as they are on its machine, with --config n1=FILE, --config n2=FILE and so on.",

@@ -19,7 +19,7 @@ func kindOfUnprotecting(p *deployed.Program) conffile.Kind {
 	if p.Pod == nil && isOfMachine {
 		return conffile.ProtectedMode
 	}
-	return conffile.Container
+	return conffile.AsInImage
 }
 
 // noteDaemon notes a server whose pod or unit would take its start for a failure. The test runs each in the foreground.
