@@ -21,7 +21,7 @@ type Difference struct {
 }
 
 // Differences are in the order in which they were found.
-type Differences []Difference
+type Differences []Difference //nolint:recvcheck // only Add needs a pointer
 
 // Add adds those differences that are new.
 func (all *Differences) Add(more ...Difference) {

@@ -25,15 +25,7 @@ import (
 	"github.com/faultline-dev/faultline/reports/verdict/exit"
 )
 
-func newDoctorCmd(env *Env) *cobra.Command {
-	var clean, asJSON bool
-	var on, runs string
-	var opts []string
-	var t faultline.Test
-	cmd := &cobra.Command{
-		Use:   "doctor",
-		Short: "Check this machine, or with --system your own store",
-		Long: `Doctor checks Docker and lists faultline's images and anything that runs left behind.
+const doctorHelp = `Doctor checks Docker and lists faultline's images and anything that runs left behind.
 For each environment, it shows which faults are supported; --json has all reasons why not.
 It tries the faults of networks, processes, clocks and disks on the bundled Raft store in
 containers, which takes about 20 seconds.
@@ -47,7 +39,17 @@ no test can run there.
 With --system it starts your store, and tries what runs and hunts depend on: the workloads,
 the order of the start, partitions, a fail-over and a restart. The exit code is 1 for an
 anomaly, 2 if partitions do not cut the data or the nodes do not recover, and 255 if they
-do not come up.`,
+do not come up.`
+
+func newDoctorCmd(env *Env) *cobra.Command {
+	var clean, asJSON bool
+	var on, runs string
+	var opts []string
+	var t faultline.Test
+	cmd := &cobra.Command{
+		Use:   "doctor",
+		Short: "Check this machine, or with --system your own store",
+		Long:  doctorHelp,
 		Example: `  faultline doctor
   faultline doctor --clean
   faultline doctor --json

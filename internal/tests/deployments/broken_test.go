@@ -217,6 +217,7 @@ func (h trio) suite(t *testing.T, machines []map[string]string) (code int, out s
 
 // FAULTLINE_SEEDS changes the number of broken deployments of each system. The seed 0 breaks nothing.
 func TestIntegrationNoSuitePassesOnFilesWithWhichTheServersDoNotWork(t *testing.T) {
+	t.Parallel()
 	scope.Nightly(t)
 	if os.Getenv("FAULTLINE_BIN") == "" {
 		t.Skip("`make integration` runs it")
