@@ -165,7 +165,10 @@ func (l Lab) Run(ctx context.Context, t Test) (Run, error) {
 // error, the verdict is never valid.
 func (l Lab) Perform(ctx context.Context, j Job) (_ Run, err error) {
 	l = l.knowingImage(ctx, j.Test())
-	exact := l.withExactRelease(ctx, j.job.Given())
+	exact := j.job.Given()
+	if release := l.withExactRelease(ctx, j.Test()).Version; release != j.Test().Version { // a manifest can name the series too
+		exact.Version = release
+	}
 	if l.imageVersion != "" && j.Test().Version == "" || exact.Version != j.job.Given().Version {
 		if j, err = l.Prepare(exact); err != nil {
 			return Run{}, err

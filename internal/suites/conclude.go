@@ -129,9 +129,18 @@ func (s State) Given(v checker.Verdict) State {
 
 // Conclusion returns the result of the suite.
 func (m Summary) Conclusion() Conclusion {
+	// If the start of a deployment has no verdict, neither have the situations that were left out because of it.
+	isDoubtfulStart := func(c CaseSummary) bool {
+		return c.State == Undecided && slices.ContainsFunc(c.Runs, m.Suite.neverServes)
+	}
+	hasDoubtfulStart := slices.ContainsFunc(m.Cases, isDoubtfulStart)
 	var states []State
 	for _, c := range m.counted() {
-		states = append(states, c.Shown())
+		state := c.Shown()
+		if state == Skipped && hasDoubtfulStart {
+			state = Undecided
+		}
+		states = append(states, state)
 	}
 	return Conclude(m.subject()+m.buildMark(), states...)
 }

@@ -117,3 +117,22 @@ func TestTheResultNamesADifferenceAndItsFlag(t *testing.T) {
 		t.Errorf("got %s in\n%s", m.State(), text.String())
 	}
 }
+
+func TestASuiteWhoseStartHasNoVerdictHasNone(t *testing.T) {
+	subject := deployment.Subject{Servers: []string{"n1"}}
+	subject.About.Differences.Add(conffile.Difference{Kind: conffile.Script, Text: "The script needs getent."})
+	s := Suite{survey: &survey{situations: subject.Situations(), subject: subject}}
+	s.Warnings = s.survey.differences()
+	for _, situation := range s.survey.situations {
+		s.Cases = append(s.Cases, Case{Name: situation.Name, Of: 1, Need: 1, Expect: Expect{acceptance: &acceptance{situation: situation}}})
+	}
+	exits := func(context.Context, faultline.Test) (faultline.Run, error) {
+		run := faultline.Run{Folder: t.TempDir()}
+		run.Results = rundir.Results{Verdict: checker.Unknown, Error: "n1 has exited"}
+		return run, errors.New(run.Results.Error)
+	}
+	m := Sum(s, Execute(t.Context(), s, Options{Now: time.Now, Run: exits}))
+	if m.State() != Undecided || m.Cases[1].State != Skipped {
+		t.Errorf("the suite is %s, and its second case %s", m.State(), m.Cases[1].State)
+	}
+}

@@ -54,7 +54,7 @@ func (c CaseSummary) failure() *Failure {
 		f.Sentence = withShortLogs(f.Sentence)
 		f.Advice = "If your settings have caused this error, correct them. Otherwise try `faultline doctor`."
 	case o.State == Undecided && o.row.Differs != "":
-		f.Advice = "Supply what the warning asks for, or add --accept " + o.row.Differs + "."
+		f.Advice = "Remove the difference that the warning names, or add --accept " + o.row.Differs + "."
 	case o.State == Undecided && o.row.LacksSettings:
 		f.Advice = "" // its sentence names the flag
 	case o.State == Undecided && c.Expect.acceptance != nil:

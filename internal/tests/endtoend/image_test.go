@@ -1,7 +1,9 @@
 package endtoend_test
 
 import (
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -80,6 +82,20 @@ func TestIntegrationASeriesBecomesItsRelease(t *testing.T) {
 	}
 	if !strings.Contains(run.Reproduce, "--version "+run.Version) {
 		t.Errorf("the command does not name the release: %s", run.Reproduce)
+	}
+}
+
+func TestIntegrationTheSeriesOfAManifestBecomesItsRelease(t *testing.T) {
+	scope.Nightly(t)
+	dockertest.Need(t)
+	const pod = "kind: Pod\nspec:\n  containers: [{name: db, image: 'redis:7-alpine', args: [--hz, '20']}]\n"
+	path := filepath.Join(t.TempDir(), "pod.yaml")
+	if err := os.WriteFile(path, []byte(pod), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, run, _ := mustRun(t, faultline.Test{System: "redis", Config: path, Nemesis: "none", Time: time.Second}.WithSeed(0))
+	if !strings.HasPrefix(run.Version, "7.") {
+		t.Errorf("got the release %q", run.Version)
 	}
 }
 
