@@ -129,7 +129,7 @@ func TestASuiteWhoseStartHasNoVerdictHasNone(t *testing.T) {
 	exits := func(context.Context, faultline.Test) (faultline.Run, error) {
 		run := faultline.Run{Folder: t.TempDir()}
 		run.Results = rundir.Results{Verdict: checker.Unknown, Error: "n1 has exited"}
-		return run, errors.New(run.Results.Error)
+		return run, errors.New(run.Error)
 	}
 	m := Sum(s, Execute(t.Context(), s, Options{Now: time.Now, Run: exits}))
 	if m.State() != Undecided || m.Cases[1].State != Skipped {
